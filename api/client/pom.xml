@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-client</artifactId>
   <name>Quorate api/client</name>
-  <description>Java client of the v3 API: failover, retry of what is safe, watches that resume, leases kept alive.</description>
+  <description>Java client for the etcd v3 API, with failover, retries, resumable watches and lease keep-alive.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-grpc-gateway</artifactId>
   <name>Quorate api/grpc-gateway</name>
-  <description>The JSON form of the v3 API: gRPC services by the paths and with the answers of etcd's gateway.</description>
+  <description>JSON and WebSocketCall gateway for the v3 gRPC API, compatible with etcd's grpc-gateway.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-json</artifactId>
   <name>Quorate api/json</name>
-  <description>The one JSON mapping of the v3 API: the shape of etcdctl and that of the gateway.</description>
+  <description>The JSON mappings of the v3 API, as used by the gateway and by etcdctl.</description>
 
   <dependencies>
     <dependency>

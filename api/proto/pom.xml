@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-proto</artifactId>
   <name>Quorate api/proto</name>
-  <description>Generated messages and stubs of the v3 API, by etcd 3.7's wire names and numbers.</description>
+  <description>Generated protobuf messages and gRPC stubs of the etcd v3 API and of etcd's stored formats.</description>
 
   <dependencies>
     <dependency>

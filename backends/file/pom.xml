@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-file</artifactId>
   <name>Quorate backends/file</name>
-  <description>Raft log in segmented files and a durable file state store.</description>
+  <description>The default storage backend: a segmented write-ahead log and an LSM tree, both with checksums.</description>
 
   <dependencies>
     <dependency>

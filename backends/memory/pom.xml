@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-memory</artifactId>
   <name>Quorate backends/memory</name>
-  <description>Raft log and state in the heap, for tests and throw-away servers.</description>
+  <description>An in-memory storage backend for tests and ephemeral servers.</description>
 
   <dependencies>
     <dependency>

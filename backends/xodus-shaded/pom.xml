@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-xodus-shaded</artifactId>
   <name>Quorate backends/xodus-shaded</name>
-  <description>The jars of JetBrains Xodus, whose packages are split over them, merged into one named module.</description>
+  <description>JetBrains Xodus, repackaged unchanged as a single JPMS module.</description>
 
   <dependencies>
     <!-- Merged into this jar, so nobody gets them a second time. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-xodus</artifactId>
   <name>Quorate backends/xodus</name>
-  <description>Raft log and state on JetBrains Xodus, behind checksums and a mark of what is durable.</description>
+  <description>A storage backend on JetBrains Xodus, with page checksums and durability checkpoints.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-discovery-dns</artifactId>
   <name>Quorate discovery/dns</name>
-  <description>Founders as the SRV records of a domain name them.</description>
+  <description>Discovery plugin that resolves the initial cluster from DNS SRV records.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-discovery-static</artifactId>
   <name>Quorate discovery/static</name>
-  <description>Founders as the configuration lists them.</description>
+  <description>Discovery plugin that takes the initial cluster from --initial-cluster.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-discovery-token</artifactId>
   <name>Quorate discovery/token</name>
-  <description>Founders that meet at a token in a running cluster.</description>
+  <description>Discovery plugins for etcd's v3 (token) and v2 (URL) discovery protocols.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-embedded-junit</artifactId>
   <name>Quorate distribution/embedded-junit</name>
-  <description>Embedded servers as parameters of JUnit tests.</description>
+  <description>JUnit Jupiter extension that injects embedded servers and clusters into tests.</description>
 
   <dependencies>
     <dependency>

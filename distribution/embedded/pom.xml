@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-embedded</artifactId>
   <name>Quorate distribution/embedded</name>
-  <description>A server, or a cluster, inside of a JVM.</description>
+  <description>Runs a Quorate server or cluster inside the calling JVM.</description>
 
   <properties>
     <!-- The tests are a client, which the module itself is not. -->

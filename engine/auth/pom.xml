@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-auth</artifactId>
   <name>Quorate engine/auth</name>
-  <description>Tokens that stand for a user who has shown a password.</description>
+  <description>Password hashing and authentication tokens (simple and JWT).</description>
 
   <dependencies>
     <dependency>

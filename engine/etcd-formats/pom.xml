@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-etcd-formats</artifactId>
   <name>Quorate engine/etcd-formats</name>
-  <description>Snapshot files in the format of bbolt: written, checked and read.</description>
+  <description>Readers and writers for etcd's file formats: bbolt snapshots, the WAL and v2 store snapshots.</description>
 
   <dependencies>
     <dependency>

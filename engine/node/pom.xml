@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-node</artifactId>
   <name>Quorate engine/node</name>
-  <description>One replica: drives raft over the storage SPI and applies to the state machine.</description>
+  <description>One cluster member: drives Raft over the storage and transport SPIs and applies committed entries.</description>
 
   <dependencies>
     <dependency>

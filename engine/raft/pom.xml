@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-raft</artifactId>
   <name>Quorate engine/raft</name>
-  <description>The Raft algorithm only: messages and ticks in, Ready out.</description>
+  <description>The Raft consensus algorithm as a deterministic state machine without I/O, clocks or threads.</description>
 
   <dependencies>
     <dependency>

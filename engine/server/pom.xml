@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-server</artifactId>
   <name>Quorate engine/server</name>
-  <description>The composition root as a library: configuration, listeners, plugin registry.</description>
+  <description>The composition root: assembles a member from its configuration and plugins, and provides the offline data directory tools.</description>
 
   <properties>
     <!-- Tests look at what is logged, which the module does through System.Logger, and call members by our client. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-state</artifactId>
   <name>Quorate engine/state</name>
-  <description>The replicated state machine: MVCC key-value store.</description>
+  <description>The replicated state machine: the MVCC key-value store, watches, leases, auth, membership and alarms.</description>
 
   <dependencies>
     <dependency>

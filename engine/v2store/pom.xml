@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-v2store</artifactId>
   <name>Quorate engine/v2store</name>
-  <description>The tree of the v2 API: nodes, their TTLs, the last events and who waits for the next.</description>
+  <description>The in-memory store behind etcd's v2 API: a tree of nodes with TTLs, an event history and watches.</description>
 
   <dependencies>
     <dependency>

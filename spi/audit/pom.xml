@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-audit</artifactId>
   <name>Quorate spi/audit</name>
-  <description>The audit SPI: who is told which calls clients make.</description>
+  <description>SPI for plugins that receive audit records of client requests.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-discovery-tck</artifactId>
   <name>Quorate spi/discovery-tck</name>
-  <description>The published contract suite of the discovery SPI.</description>
+  <description>Technology compatibility kit (TCK) for discovery plugins.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-discovery</artifactId>
   <name>Quorate spi/discovery</name>
-  <description>The discovery SPI: how the members of a new cluster find each other.</description>
+  <description>SPI for plugins that resolve the initial cluster membership at bootstrap.</description>
 
   <dependencies>
     <dependency>

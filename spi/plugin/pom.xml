@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-plugin</artifactId>
   <name>Quorate spi/plugin</name>
-  <description>What every plugin shares: name, description, settings, stability marks.</description>
+  <description>Types shared by all plugin SPIs: the base interface, typed settings and the stability annotations.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-storage-tck</artifactId>
   <name>Quorate spi/storage-tck</name>
-  <description>The published contract suite of the storage SPI.</description>
+  <description>The technology compatibility kit (TCK) for storage plugins: JUnit contract tests and a fault-injecting disk.</description>
 
   <dependencies>
     <dependency>

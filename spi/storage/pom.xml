@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-storage</artifactId>
   <name>Quorate spi/storage</name>
-  <description>The storage SPI: RaftLog and StateStore.</description>
+  <description>The storage SPI: interfaces for Raft log and state store plugins, and support classes for implementing them.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-transport-tck</artifactId>
   <name>Quorate spi/transport-tck</name>
-  <description>The published contract suite of the transport SPI.</description>
+  <description>Technology compatibility kit (TCK) for transport plugins.</description>
 
   <dependencies>
     <dependency>

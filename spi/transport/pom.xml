@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-transport</artifactId>
   <name>Quorate spi/transport</name>
-  <description>The transport SPI: bytes between members.</description>
+  <description>SPI for plugins that carry Raft messages and snapshots between members.</description>
 
   <dependencies>
     <dependency>

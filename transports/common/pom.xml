@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-transports-common</artifactId>
   <name>Quorate transports/common</name>
-  <description>What the transports over sockets share.</description>
+  <description>Code shared by the peer transports: listeners, TLS, queues and the framed protocol.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-transports-hazelcast</artifactId>
   <name>Quorate transports/hazelcast</name>
-  <description>Peers over the topics of a Hazelcast cluster; an optional plugin.</description>
+  <description>Optional peer transport over the topics of a Hazelcast cluster.</description>
 
   <properties>
     <!-- Hazelcast's classes name annotations that are not in its jar. -->

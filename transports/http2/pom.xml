@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-transports-http2</artifactId>
   <name>Quorate transports/http2</name>
-  <description>Peers over HTTP/2.</description>
+  <description>Peer transport that carries the framed protocol in HTTP/2 streams.</description>
 
   <dependencies>
     <dependency>

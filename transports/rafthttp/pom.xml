@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-transports-rafthttp</artifactId>
   <name>Quorate transports/rafthttp</name>
-  <description>Peers over etcd's own peer protocol.</description>
+  <description>Peer transport that speaks etcd's peer protocol, for clusters with etcd members.</description>
 
   <dependencies>
     <dependency>

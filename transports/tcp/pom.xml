@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-transports-tcp</artifactId>
   <name>Quorate transports/tcp</name>
-  <description>Peers over framed sockets.</description>
+  <description>Peer transport that carries the framed protocol directly over TCP or Unix domain sockets.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-common</artifactId>
   <name>Quorate api/internal/common</name>
-  <description>Texts that all parts read and write alike: JSON, Go's forms of values, fields of log lines.</description>
+  <description>Utilities shared by all modules: URLs, Go-compatible value formats, JSON and durable file operations.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-dns</artifactId>
   <name>Quorate api/internal/dns</name>
-  <description>Services and addresses from DNS.</description>
+  <description>DNS lookups of SRV records and addresses for cluster discovery.</description>
 
   <dependencies>
     <dependency>

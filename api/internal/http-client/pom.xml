@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-http-client</artifactId>
   <name>Quorate api/internal/http-client</name>
-  <description>A pooled HTTP/1.1 client for member URLs: TCP or Unix domain sockets, with or without TLS.</description>
+  <description>Pooled, blocking HTTP/1.1 client over TCP or Unix domain sockets, built on Apache HttpCore.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-http-core</artifactId>
   <name>Quorate api/internal/http-core</name>
-  <description>gRPC over HTTP/2: one connection core without I/O of its own; runs io.grpc services.</description>
+  <description>HTTP request and response types, and an I/O-free implementation of HTTP/2, HPACK and gRPC for clients and servers.</description>
 
   <dependencies>
     <dependency>

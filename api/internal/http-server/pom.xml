@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-http-server</artifactId>
   <name>Quorate api/internal/http-server</name>
-  <description>An address with TLS, gRPC and plain HTTP on it.</description>
+  <description>Serves gRPC, HTTP/2 and HTTP/1.1 on one TCP port or Unix domain socket, on top of Helidon WebServer.</description>
 
   <properties>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->

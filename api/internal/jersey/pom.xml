@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-jersey</artifactId>
   <name>Quorate api/internal/jersey</name>
-  <description>Jakarta REST resources on the connections of a listener.</description>
+  <description>Runs Jakarta REST resources with Jersey on the server's HTTP connections.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-metrics</artifactId>
   <name>Quorate api/internal/metrics</name>
-  <description>Counters, gauges and histograms, and their Prometheus text.</description>
+  <description>Counters, gauges and histograms with Prometheus text exposition under etcd's metric names.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-tls</artifactId>
   <name>Quorate api/internal/tls</name>
-  <description>TLS by PEM files as etcd's flags name them, for listeners and for clients.</description>
+  <description>TLS from PEM files, with the certificate validation rules and error messages of etcd and Go.</description>
 
   <dependencies>
     <dependency>

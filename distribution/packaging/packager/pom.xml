@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-packager</artifactId>
   <name>Quorate distribution/packaging/packager</name>
-  <description>quorate-pack: one file becomes tarballs, an image and packages.</description>
+  <description>The quorate-pack tool, which builds tarballs, a container image and deb and rpm packages from a YAML recipe.</description>
 
   <dependencies>
     <dependency>

@@ -11,7 +11,7 @@
   <artifactId>quorate-distribution-tarball</artifactId>
   <packaging>pom</packaging>
   <name>Quorate distribution/packaging/tarball</name>
-  <description>The assembly: bin/ lib/ conf/ plugins/ licenses/, as a folder and as tarballs, image and packages.</description>
+  <description>Assembles the binary distribution: jars, start scripts, configuration, licenses and AOT caches.</description>
 
   <properties>
     <home>${project.build.directory}/quorate</home>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-cli-core</artifactId>
   <name>Quorate distribution/programs/cli-core</name>
-  <description>The command line habits of etcd's tools: commands, flags, help, completion, Go's texts.</description>
+  <description>Command-line framework that reproduces the flag parsing, help and completion of etcd's Go tools.</description>
 
   <dependencies>
     <dependency>

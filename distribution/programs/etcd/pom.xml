@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-etcd</artifactId>
   <name>Quorate distribution/programs/etcd</name>
-  <description>bin/etcd: flags, environment, YAML.</description>
+  <description>The etcd executable: parses flags, environment variables and the configuration file, and starts the server.</description>
 
   <properties>
     <!-- The commit that is built, as the version output names it: -Dgit.sha=... -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-etcdctl</artifactId>
   <name>Quorate distribution/programs/etcdctl</name>
-  <description>bin/etcdctl: the client on the command line.</description>
+  <description>The etcdctl command-line client for the v3 and v2 APIs, with the commands, output and exit codes of etcd's tool.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-etcdutl</artifactId>
   <name>Quorate distribution/programs/etcdutl</name>
-  <description>bin/etcdutl: snapshots and data directories, without a running member.</description>
+  <description>The etcdutl tool for offline work on snapshots and data directories.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-grpc-proxy</artifactId>
   <name>Quorate distribution/programs/grpc-proxy</name>
-  <description>etcd grpc-proxy: shares watches and lease streams among clients, caches reads.</description>
+  <description>The etcd grpc-proxy command and library, which coalesces watches and lease keep-alives and caches serializable reads.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-maven-resolver</artifactId>
   <name>Quorate distribution/programs/maven-resolver</name>
-  <description>Artifacts of Maven with all that they need. No Java module: its libraries share packages with others.</description>
+  <description>Resolves plugin artifacts and their runtime dependencies from Maven repositories.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-plugin-manager</artifactId>
   <name>Quorate distribution/programs/plugin-manager</name>
-  <description>etcd plugins: lists, installs, verifies and removes plugins.</description>
+  <description>The etcd plugins command: lists, installs, verifies and removes plugins.</description>
 
   <dependencies>
     <dependency>

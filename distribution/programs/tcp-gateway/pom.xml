@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-tcp-gateway</artifactId>
   <name>Quorate distribution/programs/tcp-gateway</name>
-  <description>etcd gateway: forwards connections to the members of a cluster.</description>
+  <description>The etcd gateway command: a TCP proxy that forwards each client connection to an available member.</description>
 
   <dependencies>
     <dependency>

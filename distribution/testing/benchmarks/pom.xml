@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-benchmarks</artifactId>
   <name>Quorate distribution/testing/benchmarks</name>
-  <description>The load tool.</description>
+  <description>Load generator that benchmarks server processes and storage plugins and compares them with etcd.</description>
 
   <dependencies>
     <dependency>

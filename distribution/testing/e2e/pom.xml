@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-e2e</artifactId>
   <name>Quorate distribution/testing/e2e</name>
-  <description>Tests of the unpacked tarball with real processes and foreign clients.</description>
+  <description>End-to-end tests that run the packaged distribution as real processes and compare it with etcd.</description>
 
   <properties>
     <quorate.home>${maven.multiModuleProjectDirectory}/distribution/packaging/tarball/target/quorate</quorate.home>

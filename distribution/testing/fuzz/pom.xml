@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-fuzz</artifactId>
   <name>Quorate distribution/testing/fuzz</name>
-  <description>Test support: replays the corpora of fuzz targets, and runs the targets under Jazzer.</description>
+  <description>Harness that runs fuzz targets under Jazzer and replays their corpora in JUnit.</description>
 
   <properties>
     <!-- This library is on the class path of tests and has no module descriptor. -->

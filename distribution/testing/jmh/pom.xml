@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-jmh</artifactId>
   <name>Quorate distribution/testing/jmh</name>
-  <description>Hot paths alone, under JMH. No Java module: it looks into packages that are not exported.</description>
+  <description>JMH microbenchmarks of the hot paths.</description>
 
   <properties>
     <!-- Of the code that JMH generates. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-services-common</artifactId>
   <name>Quorate engine/services/common</name>
-  <description>What holds for the calls of clients whatever API they come by: the audit log, and limits.</description>
+  <description>Audit logging, rate limits and the HTTP extension interface shared by all client-facing services.</description>
 
   <dependencies>
     <dependency>

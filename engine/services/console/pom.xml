@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-console</artifactId>
   <name>Quorate engine/services/console</name>
-  <description>The console: pages for people, served by the member.</description>
+  <description>The web console, served under /console.</description>
 
   <dependencies>
     <dependency>

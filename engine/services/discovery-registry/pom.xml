@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-discovery-registry</artifactId>
   <name>Quorate engine/services/discovery-registry</name>
-  <description>The registry where members of new clusters meet.</description>
+  <description>Server side of the v2 discovery protocol, compatible with discovery.etcd.io.</description>
 
   <dependencies>
     <dependency>

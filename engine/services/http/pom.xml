@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-http</artifactId>
   <name>Quorate engine/services/http</name>
-  <description>Plain HTTP handlers: version, health, metrics.</description>
+  <description>The plain HTTP endpoints of a member: version, health, metrics, debug and peer endpoints.</description>
 
   <properties>
     <!-- The tests are a plain HTTP client; the module itself needs none. -->

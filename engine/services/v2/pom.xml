@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-v2</artifactId>
   <name>Quorate engine/services/v2</name>
-  <description>etcd's v2 API: keys, members, statistics, users and roles over HTTP.</description>
+  <description>The etcd v2 HTTP API: keys, members, statistics, users and roles.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-v3</artifactId>
   <name>Quorate engine/services/v3</name>
-  <description>The services of the v3 API over one replica.</description>
+  <description>The gRPC services of the etcd v3 API.</description>
 
   <properties>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-history-checker</artifactId>
   <name>Quorate engine/testing/history-checker</name>
-  <description>Judges of what clients saw: linearizability, watches.</description>
+  <description>Checks client histories for linearizability and for the watch guarantees.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-simulator</artifactId>
   <name>Quorate engine/testing/simulator</name>
-  <description>A whole cluster in one thread, seeded, on simulated clock, network and disks.</description>
+  <description>Deterministic simulation of a whole cluster with fault injection and invariant checks.</description>
 
   <dependencies>
     <dependency>

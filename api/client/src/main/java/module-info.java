@@ -1,5 +1,6 @@
-/** Java client of the v3 API. */
+/** Java client for the etcd v3 API. */
 module io.quorate.api.client {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.proto;
     requires transitive io.quorate.api.http;
     requires io.quorate.api.common;

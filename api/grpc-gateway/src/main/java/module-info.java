@@ -1,5 +1,6 @@
-/** The JSON form of the v3 API, on any HTTP connection. */
+/** JSON gateway for the v3 API, independent of the HTTP version. */
 module io.quorate.api.gateway {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;
     requires io.quorate.api.json;
     requires io.quorate.api.proto;

@@ -1,5 +1,6 @@
-/** The one JSON mapping of the v3 API. */
+/** The JSON mappings of the v3 API. */
 module io.quorate.api.json {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.proto;
     requires transitive io.quorate.api.common;
 

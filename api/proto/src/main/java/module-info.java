@@ -1,12 +1,13 @@
 /**
- * The v3 API as generated protobuf messages and gRPC stubs, by etcd 3.7's wire names and numbers.
+ * The v3 API as generated protobuf messages and gRPC stubs, with the names and field numbers of
+ * etcd 3.7.
  */
 module io.quorate.api.proto {
     requires transitive com.google.protobuf;
     requires transitive io.grpc;
     requires transitive io.grpc.stub;
     requires transitive io.grpc.protobuf;
-    // The generated FutureStubs name ListenableFuture.
+    // The generated future stubs refer to ListenableFuture.
     requires com.google.common;
 
     exports io.quorate.api.proto;

@@ -1,5 +1,8 @@
-/** Raft log in segmented, checksummed files, and a durable file state store. */
+/**
+ * The default storage backend: a segmented write-ahead log and an LSM tree, both with checksums.
+ */
 module io.quorate.backend.file {
+    requires static transitive org.jspecify;
     requires io.quorate.spi.storage;
 
     provides io.quorate.spi.storage.StorageProvider with

@@ -1,5 +1,6 @@
-/** Raft log and state in the heap: tests and throw-away servers. */
+/** An in-memory storage backend for tests and ephemeral servers. */
 module io.quorate.backend.memory {
+    requires static transitive org.jspecify;
     requires io.quorate.spi.storage;
 
     provides io.quorate.spi.storage.StorageProvider with

@@ -1,6 +1,6 @@
 /**
- * JetBrains Xodus 2.0.1, whose published jars share packages and so cannot stand on a module path,
- * as one module. The classes are the published ones, unchanged.
+ * JetBrains Xodus 2.0.1 as a single module. Its published jars have split packages, so they cannot
+ * be used on the module path. The classes are unchanged.
  */
 module io.quorate.xodus {
     requires java.management;

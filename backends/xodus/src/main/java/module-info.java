@@ -1,5 +1,8 @@
-/** Raft log and state on JetBrains Xodus, behind checksums and a mark of what is durable. */
+/**
+ * A Raft log and a state store on JetBrains Xodus, with page checksums and durability checkpoints.
+ */
 module io.quorate.backend.xodus {
+    requires static transitive org.jspecify;
     requires io.quorate.spi.storage;
     requires io.quorate.xodus;
 

@@ -1,5 +1,6 @@
-/** Founders as the SRV records of a domain name them. */
+/** Discovery plugin that resolves the initial cluster from DNS SRV records. */
 module io.quorate.discovery.dns {
+    requires static transitive org.jspecify;
     requires io.quorate.api.dns;
     requires io.quorate.api.common;
     requires io.quorate.spi.discovery;

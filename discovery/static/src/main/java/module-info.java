@@ -1,5 +1,6 @@
-/** Founders as the configuration lists them. */
+/** Discovery plugin that takes the initial cluster from the configuration. */
 module io.quorate.discovery.fixed {
+    requires static transitive org.jspecify;
     requires io.quorate.spi.discovery;
 
     provides io.quorate.spi.discovery.DiscoveryProvider with

@@ -1,5 +1,6 @@
-/** Founders that meet at a token in a running cluster. */
+/** Discovery plugins for etcd's v3 (token) and v2 (URL) discovery protocols. */
 module io.quorate.discovery.token {
+    requires static transitive org.jspecify;
     requires io.quorate.api.client;
     requires io.quorate.api.http.client;
     requires io.quorate.api.common;

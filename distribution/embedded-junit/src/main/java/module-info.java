@@ -1,5 +1,6 @@
-/** Embedded servers as parameters of JUnit tests. */
+/** Injects embedded servers and clusters into JUnit tests. */
 module io.quorate.embedded.junit {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.embedded;
     requires transitive org.junit.jupiter.api;
 

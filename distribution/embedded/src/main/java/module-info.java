@@ -1,7 +1,8 @@
-/** A server, or a cluster, inside of a JVM. */
+/** Runs a server or a cluster inside the calling JVM. */
 module io.quorate.embedded {
+    requires static transitive org.jspecify;
     requires io.quorate.engine.server;
-    // The plugins are found as services; naming them makes build tools put them on the module path.
+    // Plugins are loaded as services; requiring them makes build tools put them on the module path.
     requires io.quorate.backend.file;
     requires io.quorate.backend.memory;
     requires io.quorate.discovery.fixed;

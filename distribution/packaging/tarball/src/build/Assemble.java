@@ -30,7 +30,7 @@ import java.util.zip.ZipOutputStream;
  * or {@code folder} for the directory alone, without AOT caches.
  */
 public final class Assemble {
-    /** The programs that start from a cache, each with its script and the word that chooses it. */
+    /** The programs with an AOT cache, each with its script and subcommand. */
     private static final Map<String, List<String>> CACHED_PROGRAMS =
             Map.of(
                     "etcd", List.of("etcd"),
@@ -86,7 +86,10 @@ public final class Assemble {
         Files.move(unsigned, jar, StandardCopyOption.REPLACE_EXISTING);
     }
 
-    /** Tells the scripts that jars have changed which are as old, and named, as those before. */
+    /**
+     * Writes a checksum of all jars, by which the start scripts detect changed jars that have the
+     * same names and timestamps.
+     */
     private static void writeJarsChecksum(Path lib) throws Exception {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         for (Path jar : jars(lib)) digest.update(Files.readAllBytes(jar));
@@ -121,7 +124,8 @@ public final class Assemble {
     }
 
     /**
-     * One list of all jars with the license each names, and the license texts that the jars carry.
+     * Writes a list of all jars with their declared licenses, and extracts the license files from
+     * the jars.
      */
     private static void writeLicenses(List<Path> directories, Path licenses) throws IOException {
         Files.createDirectories(licenses);
@@ -167,7 +171,7 @@ public final class Assemble {
         Files.writeString(licenses.resolve("README.md"), list);
     }
 
-    /** Licenses of jars whose manifest names none, by the jar's name up to its version. */
+    /** Licenses of jars whose manifest declares none, by the first part of the jar's name. */
     private static final Map<String, String> KNOWN_LICENSES =
             new TreeMap<>(
                     Map.ofEntries(
@@ -206,7 +210,8 @@ public final class Assemble {
 
     private static void pack(Path home, String recipe, boolean allFormats) throws Exception {
         if (!Files.exists(home.resolve("sbom.cdx.json"))) {
-            System.err.println("Nothing is packed: Maven makes no SBOM while it is offline.");
+            System.err.println(
+                    "Skipping packaging: Maven does not generate the SBOM in offline mode.");
             return;
         }
         List<String> command = new ArrayList<>();
@@ -242,6 +247,8 @@ public final class Assemble {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
         builder.environment().putAll(environment);
         int exit = builder.start().waitFor();
-        if (exit != 0) throw new IOException(String.join(" ", command) + " ended with " + exit);
+        if (exit != 0) {
+            throw new IOException(String.join(" ", command) + " exited with code " + exit);
+        }
     }
 }

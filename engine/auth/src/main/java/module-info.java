@@ -1,5 +1,6 @@
-/** Passwords of users, and tokens that stand for a user who has shown one. */
+/** Password hashing and authentication tokens. */
 module io.quorate.engine.auth {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.engine.state;
     requires io.quorate.api.common;
     requires io.quorate.api.tls;

@@ -1,5 +1,6 @@
-/** Snapshot files in the format of bbolt: written from a state, checked, read, and restored. */
+/** Writes, validates, reads and restores snapshot files in the bbolt format. */
 module io.quorate.engine.formats {
+    requires static transitive org.jspecify;
     requires io.quorate.api.proto;
     requires io.quorate.api.common;
     requires transitive io.quorate.engine.v2store;

@@ -1,5 +1,10 @@
-/** One replica: raft driven over the storage SPI, and its applied state. */
+/**
+ * One cluster member: drives Raft over the storage and transport SPIs and applies committed
+ * entries.
+ */
 module io.quorate.engine.node {
+    requires static transitive org.jspecify;
+    requires transitive com.google.protobuf;
     requires transitive io.quorate.engine.raft;
     requires transitive io.quorate.engine.state;
     requires transitive io.quorate.engine.auth;

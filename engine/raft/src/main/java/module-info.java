@@ -1,7 +1,10 @@
 /**
- * The Raft algorithm: messages and ticks in, {@code Ready} out. No I/O, clock, thread or logger.
+ * The Raft algorithm: takes messages and ticks and returns {@code Ready}. It uses no I/O, clocks or
+ * threads.
  */
 module io.quorate.engine.raft {
+    requires static transitive org.jspecify;
+
     exports io.quorate.engine.raft;
     exports io.quorate.engine.raft.confchange;
     exports io.quorate.engine.raft.protocol;

@@ -1,10 +1,11 @@
-/** The composition root: a configuration becomes a running member. */
+/** The composition root, which turns a configuration into a running member. */
 module io.quorate.engine.server {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.api.tls;
-    // What plugins may use of the JDK beyond what the server uses itself.
+    // JDK modules that plugins may use, although the server itself does not.
     requires java.sql;
     requires jdk.net;
     requires jdk.unsupported;

@@ -1,5 +1,9 @@
-/** The replicated state machine: multi-version keys over a state store. */
+/**
+ * The replicated state machine: an MVCC key-value store with watches, leases, auth, membership and
+ * alarms.
+ */
 module io.quorate.engine.state {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.engine.v2store;
     requires io.quorate.api.proto;
     requires io.quorate.api.common;

@@ -1,4 +1,6 @@
-/** The keys of etcd's v2 API: a tree of its own beside the multi-version keys. */
+/** The store behind etcd's v2 API, which is separate from the v3 MVCC store. */
 module io.quorate.engine.v2store {
+    requires static transitive org.jspecify;
+
     exports io.quorate.engine.v2store;
 }

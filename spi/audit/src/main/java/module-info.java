@@ -1,5 +1,6 @@
-/** The audit SPI: who is told which calls clients make. */
+/** The audit SPI: plugins that receive records of client requests. */
 module io.quorate.spi.audit {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.plugin;
 
     exports io.quorate.spi.audit;

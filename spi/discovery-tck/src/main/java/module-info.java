@@ -1,5 +1,6 @@
-/** The contract suite that every discovery plugin passes. */
+/** The technology compatibility kit (TCK) for discovery plugins. */
 module io.quorate.spi.discovery.tck {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.discovery;
     requires transitive org.junit.jupiter.api;
     requires java.logging;

@@ -1,5 +1,6 @@
-/** The discovery SPI: how the members of a new cluster find each other. */
+/** The discovery SPI: plugins that resolve the initial membership of a new cluster. */
 module io.quorate.spi.discovery {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.plugin;
 
     exports io.quorate.spi.discovery;

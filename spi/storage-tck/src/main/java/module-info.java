@@ -1,5 +1,6 @@
-/** The contract suite that every storage plugin passes. */
+/** The technology compatibility kit (TCK) that every storage plugin must pass. */
 module io.quorate.spi.storage.tck {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.storage;
     requires transitive org.junit.jupiter.api;
     requires transitive org.junit.jupiter.params;

@@ -1,5 +1,6 @@
-/** The storage SPI: a Raft log and a state store, chosen separately. */
+/** The storage SPI: a Raft log and a state store, which can be provided by different plugins. */
 module io.quorate.spi.storage {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.plugin;
 
     exports io.quorate.spi.storage;

@@ -1,5 +1,6 @@
-/** The contract suite that every transport plugin passes. */
+/** The technology compatibility kit (TCK) for transport plugins. */
 module io.quorate.spi.transport.tck {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.transport;
     requires transitive org.junit.jupiter.api;
 

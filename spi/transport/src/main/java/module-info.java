@@ -1,5 +1,6 @@
-/** The transport SPI: how bytes get from one member of a cluster to another. */
+/** The transport SPI: plugins that carry messages and snapshots between cluster members. */
 module io.quorate.spi.transport {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.spi.plugin;
 
     exports io.quorate.spi.transport;

@@ -1,8 +1,9 @@
 /**
- * What the transports over sockets share: greeting, queues, pings, snapshots, as frames on a stream
- * of bytes.
+ * Code shared by the socket-based peer transports: listeners, TLS, send queues and the framed
+ * protocol.
  */
 module io.quorate.transport.common {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.common;
     requires transitive io.quorate.spi.transport;
     requires io.quorate.api.tls;

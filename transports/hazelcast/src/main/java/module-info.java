@@ -1,5 +1,6 @@
-/** Peers over the topics of a Hazelcast cluster; an optional plugin. */
+/** An optional peer transport plugin that uses the topics of a Hazelcast cluster. */
 module io.quorate.transport.hazelcast {
+    requires static transitive org.jspecify;
     requires com.hazelcast.core;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;

@@ -1,5 +1,6 @@
-/** Peers over HTTP/2, on the connection core that also serves clients. */
+/** A peer transport over HTTP/2, using the same implementation as the client port. */
 module io.quorate.transport.http {
+    requires static transitive org.jspecify;
     requires io.quorate.api.http;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;

@@ -1,5 +1,9 @@
-/** Peers over etcd's own peer protocol, so that members of both can be in one cluster. */
+/**
+ * A peer transport that speaks etcd's peer protocol, so that etcd and Quorate members can form one
+ * cluster.
+ */
 module io.quorate.transport.rafthttp {
+    requires static transitive org.jspecify;
     requires com.google.protobuf;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;

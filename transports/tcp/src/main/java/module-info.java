@@ -1,5 +1,6 @@
-/** Peers over framed sockets, one virtual thread for each direction. */
+/** A peer transport that sends checksummed frames over TCP or Unix domain sockets. */
 module io.quorate.transport.tcp {
+    requires static transitive org.jspecify;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;
 

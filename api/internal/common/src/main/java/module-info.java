@@ -1,5 +1,9 @@
-/** Texts that all parts of the project read and write alike: JSON, Go's forms, log fields. */
+/**
+ * Utilities shared by all modules: URLs, Go-compatible value formats, JSON and durable file
+ * operations.
+ */
 module io.quorate.api.common {
+    requires static transitive org.jspecify;
     requires tools.jackson.core;
 
     exports io.quorate.api.common;

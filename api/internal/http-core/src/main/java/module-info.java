@@ -1,5 +1,6 @@
-/** gRPC over HTTP/2: frames, windows, streams and calls, without I/O of its own. */
+/** The HTTP server API, and an I/O-free implementation of HTTP/2, HPACK and gRPC. */
 module io.quorate.api.http {
+    requires static transitive org.jspecify;
     requires transitive io.grpc;
 
     exports io.quorate.api.http;

@@ -1,5 +1,6 @@
-/** An address with TLS, gRPC and plain HTTP on it, for whatever is to be served there. */
+/** Serves gRPC and plain HTTP, with optional TLS, on one address. */
 module io.quorate.api.http.server {
+    requires static transitive org.jspecify;
     requires transitive io.helidon.webserver;
     requires transitive io.quorate.api.http;
     requires transitive io.quorate.api.common;

@@ -1,5 +1,6 @@
-/** Resources of Jakarta REST on the connections of a listener. */
+/** Runs Jakarta REST resources on the server's HTTP connections. */
 module io.quorate.api.jersey {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;
     requires transitive jakarta.inject;
     requires transitive jakarta.ws.rs;

@@ -1,4 +1,6 @@
-/** Counters, gauges and histograms under the names that etcd's dashboards use. */
+/** Counters, gauges and histograms that accept the metric names used by etcd's dashboards. */
 module io.quorate.api.metrics {
+    requires static transitive org.jspecify;
+
     exports io.quorate.api.metrics;
 }

@@ -1,5 +1,6 @@
-/** TLS by PEM files as etcd's flags name them: for listeners, for clients, and made on the spot. */
+/** TLS from PEM files for servers and clients, with Go's certificate validation rules. */
 module io.quorate.api.tls {
+    requires static transitive org.jspecify;
     requires io.quorate.api.common;
     requires java.naming;
     // Modules that call SelfSigned require these; etcdctl and the gateway start faster without.

@@ -1,4 +1,4 @@
-/** RocksDB as a state store. */
+/** A state store plugin on RocksDB. */
 module com.example.rocks {
     requires io.quorate.spi.storage;
     requires rocksdbjni;

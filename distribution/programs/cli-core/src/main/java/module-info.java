@@ -1,8 +1,9 @@
 /**
- * How etcd's commands behave, for ours: a tree of commands, flags and variables with Go's habits,
- * help and completion, tables.
+ * Command-line framework with the conventions of etcd's Go tools: command trees, flags, environment
+ * variables, help, shell completion and tables.
  */
 module io.quorate.cli {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.common;
 
     exports io.quorate.cli;

@@ -1,5 +1,9 @@
-/** {@code bin/etcd}: flags, environment and YAML become a configuration. */
+/**
+ * {@code bin/etcd}: builds the server configuration from flags, environment variables and YAML, and
+ * runs the server.
+ */
 module io.quorate.etcd {
+    requires static transitive org.jspecify;
     requires ch.qos.logback.classic;
     requires ch.qos.logback.core;
     requires io.quorate.api.client;

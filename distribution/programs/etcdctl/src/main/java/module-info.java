@@ -1,5 +1,6 @@
-/** {@code bin/etcdctl}: the v3 API on the command line, and the v2 API beside it. */
+/** {@code bin/etcdctl}, the command-line client for the v3 and v2 APIs. */
 module io.quorate.etcdctl {
+    requires static transitive org.jspecify;
     requires io.quorate.api.client;
     requires io.quorate.api.dns;
     requires io.quorate.api.http.client;

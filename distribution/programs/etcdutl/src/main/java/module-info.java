@@ -1,5 +1,6 @@
-/** {@code bin/etcdutl}: snapshots and data directories, without a running member. */
+/** {@code bin/etcdutl}, the offline tool for snapshots and data directories. */
 module io.quorate.etcdutl {
+    requires static transitive org.jspecify;
     requires io.quorate.cli;
     requires io.quorate.engine.formats;
     requires io.quorate.engine.server;

@@ -1,5 +1,9 @@
-/** {@code etcd grpc-proxy}: clients in front, a cluster behind, and fewer calls in between. */
+/**
+ * {@code etcd grpc-proxy}, a gRPC proxy that reduces the load on a cluster by coalescing and
+ * caching requests.
+ */
 module io.quorate.proxy {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.client;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.cli;

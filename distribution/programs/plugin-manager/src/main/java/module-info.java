@@ -1,5 +1,6 @@
 /** {@code etcd plugins}: lists, installs, verifies and removes plugins. */
 module io.quorate.plugins {
+    requires static transitive org.jspecify;
     requires io.quorate.api.common;
     requires transitive io.quorate.cli;
     requires io.quorate.engine.server;

@@ -1,5 +1,6 @@
-/** The load tool: measures a server process, or two in turn, and storage plugins alone. */
+/** Benchmarks one server process, two in comparison, or a storage plugin in isolation. */
 module io.quorate.benchmarks {
+    requires static transitive org.jspecify;
     requires HdrHistogram;
     requires io.quorate.api.http;
     requires io.quorate.api.json;

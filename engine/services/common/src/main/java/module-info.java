@@ -1,5 +1,6 @@
-/** What holds for the calls of clients, whatever API they come by: the audit log, and limits. */
+/** Audit logging and rate limits for client requests on every API. */
 module io.quorate.engine.service {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;
     requires transitive io.quorate.engine.node;
     requires transitive io.quorate.api.metrics;

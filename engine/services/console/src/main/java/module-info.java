@@ -1,5 +1,6 @@
-/** The console: pages for people, served by the member below {@code /console}. */
+/** The web console, served under {@code /console}. */
 module io.quorate.engine.service.console {
+    requires static transitive org.jspecify;
     requires io.quorate.api.common;
     requires io.quorate.engine.service;
 

@@ -1,5 +1,6 @@
-/** The registry where members of new clusters meet. */
+/** A discovery service compatible with {@code discovery.etcd.io}. */
 module io.quorate.engine.service.discovery {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.http.server;
     requires io.helidon.http;
     requires io.quorate.api.common;

@@ -1,5 +1,8 @@
-/** Plain HTTP: /version, /health, /metrics, and what members ask each other. */
+/**
+ * Plain HTTP endpoints: {@code /version}, {@code /health}, {@code /metrics} and the peer endpoints.
+ */
 module io.quorate.engine.service.http {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.api.metrics;

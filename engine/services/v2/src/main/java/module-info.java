@@ -1,6 +1,7 @@
-/** etcd's v2 API over HTTP. */
-@SuppressWarnings("module") // The digit is the API's, not the module's.
+/** The etcd v2 API over HTTP. */
+@SuppressWarnings("module") // The digit is the API version, not a module version.
 module io.quorate.engine.service.v2 {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
@@ -16,7 +17,7 @@ module io.quorate.engine.service.v2 {
     provides io.quorate.engine.service.extension.HttpExtension with
             io.quorate.engine.service.v2.V2Extension;
 
-    // Jersey makes the resources, and calls them.
+    // Jersey instantiates and calls the resources by reflection.
     opens io.quorate.engine.service.v2 to
             org.glassfish.hk2.api,
             org.glassfish.hk2.locator,

@@ -1,6 +1,7 @@
-/** The client-facing gRPC services, for any server that runs {@code io.grpc} services. */
+/** The gRPC services of the etcd v3 API, for any {@code io.grpc} server. */
 @SuppressWarnings("module") // The digit is the API version, not a module version.
 module io.quorate.engine.service.v3 {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
     requires transitive io.quorate.api.proto;
     requires transitive io.quorate.api.metrics;

@@ -1,6 +1,6 @@
-/**
- * Judges what clients saw of a store: linearizability of histories, and the promises of watches.
- */
+/** Checks client histories for linearizability and for the watch guarantees. */
 module io.quorate.engine.checker {
+    requires static transitive org.jspecify;
+
     exports io.quorate.engine.checker;
 }

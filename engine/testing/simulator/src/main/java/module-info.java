@@ -1,8 +1,9 @@
 /**
- * A whole cluster in one thread: the real replicas on a simulated clock, network and disks, moved
- * by a seed; and the checkers that judge what clients saw of a cluster, simulated or not.
+ * Deterministic simulation of a cluster on one thread: real members with simulated clocks, network
+ * and disks, driven by a seed.
  */
 module io.quorate.engine.simulator {
+    requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
     requires io.quorate.engine.checker;
     requires java.logging;

@@ -1,4 +1,4 @@
-/** A discovery plugin. */
+/** A template for a discovery plugin. */
 module com.example.discovery {
     requires io.quorate.spi.discovery;
 

@@ -1,4 +1,4 @@
-/** A storage plugin. */
+/** A template for a storage plugin. */
 module com.example.storage {
     requires io.quorate.spi.storage;
 

@@ -1,4 +1,4 @@
-/** A transport plugin. */
+/** A template for a transport plugin. */
 module com.example.transport {
     requires io.quorate.transport.common;
 

@@ -8,9 +8,9 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * Where members keep their data.
+ * The directory that holds the data of a cluster's members.
  *
- * @param isTemporary whether closing deletes it
+ * @param isTemporary whether {@link #close} deletes the directory
  */
 record DataRoot(Path path, boolean isTemporary) implements AutoCloseable {
     static DataRoot persistent(Path path) {
@@ -22,7 +22,7 @@ record DataRoot(Path path, boolean isTemporary) implements AutoCloseable {
             return new DataRoot(Files.createTempDirectory("quorate-embedded-"), true);
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "cannot make a temporary directory; check java.io.tmpdir", e);
+                    "cannot create a temporary directory; check java.io.tmpdir", e);
         }
     }
 

@@ -5,9 +5,19 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Real members in this JVM that talk to each other over sockets, for tests of what a client does
- * when members go and come. Members are numbered from 0, in the order of {@link #endpoints}. Their
- * data lies in a temporary directory. Any thread; calls wait for each other.
+ * A cluster of servers in this JVM that communicate over loopback sockets. Use it to test how a
+ * client behaves when members stop and restart.
+ *
+ * <pre>{@code
+ * try (var cluster = EmbeddedCluster.of(3)) {
+ *     connectTo(cluster.endpoints());
+ *     cluster.stop(cluster.leader());
+ * }
+ * }</pre>
+ *
+ * <p>Members are identified by their zero-based index in {@link #endpoints}. Their data is stored
+ * in a temporary directory. Thread-safe; calls that query or change the state of members are
+ * serialized.
  */
 public final class EmbeddedCluster implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -24,19 +34,23 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     /**
-     * Starts an empty cluster, and returns when all members serve.
+     * Starts an empty cluster and waits until all members serve client requests.
      *
-     * @param size at least 1
-     * @throws IllegalStateException when they do not serve within a minute
+     * @param size the number of members, at least 1
+     * @throws IllegalArgumentException if {@code size} is less than 1
+     * @throws IllegalStateException if a member is not ready within one minute
      */
     public static EmbeddedCluster of(int size) {
         if (size < 1) {
-            throw new IllegalArgumentException("a cluster needs at least one member, not " + size);
+            throw new IllegalArgumentException("cluster size must be at least 1, got " + size);
         }
         return bootstrap(size, "file", DataRoot.temporary());
     }
 
-    /** Another process may take a port between its choice and its use; then others are tried. */
+    /**
+     * Starts a new cluster. Retries with other ports if another process takes a port between its
+     * selection and the bind.
+     */
     static EmbeddedCluster bootstrap(int size, String storage, DataRoot dataRoot) {
         for (int attempt = 1; ; attempt++) {
             var cluster =
@@ -55,20 +69,22 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     /**
-     * {@code http://127.0.0.1:PORT} of each member, be it running or stopped. They never change.
+     * Returns the client URL ({@code http://127.0.0.1:PORT}) of every member, running or stopped.
+     * The URLs do not change across restarts.
      */
     public List<String> endpoints() {
         return members.stream().map(EmbeddedMember::endpoint).toList();
     }
 
     /**
-     * The number of the member that all running members follow; waits for an election.
+     * Returns the index of the leader, waiting until all running members agree on one.
      *
-     * @throws IllegalStateException without a majority, or when none is elected within a minute
+     * @throws IllegalStateException if fewer than a quorum of members are running, or if no leader
+     *     is elected within one minute
      */
     public synchronized int leader() {
         if (!hasQuorum()) {
-            throw new IllegalStateException("no majority runs; start more members first");
+            throw new IllegalStateException("no quorum; start more members first");
         }
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadline < 0 && !Thread.currentThread().isInterrupted()) {
@@ -79,22 +95,28 @@ public final class EmbeddedCluster implements AutoCloseable {
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
-        throw new IllegalStateException("the members have elected no leader; see their log");
+        throw new IllegalStateException("no leader was elected; see the server log");
     }
 
     /**
-     * Stops a member; its data stays. A leader names no heir, so the others elect one as after a
-     * crash. Does nothing to one that is stopped.
+     * Stops a member and keeps its data. Does nothing if the member is already stopped.
+     *
+     * <p>A leader does not transfer its leadership first, so the remaining members hold an
+     * election, as they would after a crash.
+     *
+     * @param member the index of the member
      */
     public synchronized void stop(int member) {
         members.get(member).stop();
     }
 
     /**
-     * Starts a stopped member again, on its data and its ports. Returns when it serves, or at once
-     * while no majority runs.
+     * Restarts a stopped member with its previous data and ports. Waits until all running members
+     * are ready, or returns immediately if they do not form a quorum.
      *
-     * @throws IllegalStateException after {@link #close}, or when it does not serve within a minute
+     * @param member the index of the member
+     * @throws IllegalStateException if the cluster is closed, or if a member is not ready within
+     *     one minute
      */
     public synchronized void start(int member) {
         if (closed) throw new IllegalStateException("the cluster is closed");
@@ -110,7 +132,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         return running().size() > members.size() / 2;
     }
 
-    /** Stops all members and frees their ports and files. A second call does nothing. */
+    /** Stops all members, releases their ports and deletes their data. Idempotent. */
     @Override
     public synchronized void close() {
         if (closed) return;

@@ -9,6 +9,8 @@ import io.quorate.engine.server.config.ServerConfig.Limits;
 import io.quorate.engine.server.config.ServerConfig.Raft;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,21 +24,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-/** One member that can be started again and again. Its cluster guards it. */
+/** A restartable member of an {@link EmbeddedCluster}. Guarded by the cluster's lock. */
 final class EmbeddedMember {
     private final ServerConfig config;
 
-    /** Null while it is stopped. */
-    private EtcdServer server;
+    /** Null while the member is stopped. */
+    private @Nullable EtcdServer server;
 
     private EmbeddedMember(ServerConfig config) {
         this.config = config;
     }
 
     /**
-     * The members of a new cluster, not started yet.
+     * Creates the members of a new cluster without starting them.
      *
-     * @param directory the data directory of a single member; several get one each in it
+     * @param directory the data directory of a single member, or the parent of the data directories
+     *     of several
      */
     static List<EmbeddedMember> initialMembers(int size, String storage, Path directory) {
         Map<String, MemberUrl> peers = new LinkedHashMap<>();
@@ -45,7 +48,7 @@ final class EmbeddedMember {
                 peers.keySet().stream()
                         .map(name -> name + "=" + peers.get(name))
                         .collect(Collectors.joining(","));
-        // A token of its own keeps it apart from a cluster that has had these ports before.
+        // A unique cluster token isolates this cluster from earlier ones that used the same ports.
         Bootstrap bootstrap = new Bootstrap(initialCluster, false, UUID.randomUUID().toString());
         List<EmbeddedMember> members = new ArrayList<>();
         for (String name : peers.keySet()) {
@@ -78,7 +81,7 @@ final class EmbeddedMember {
         return server != null && !server.terminated().isDone();
     }
 
-    /** Whether it takes that one for the leader; both must run. */
+    /** Returns whether this member regards {@code leader} as its leader. Both must be running. */
     boolean follows(EmbeddedMember leader) {
         return server.node().leader() == leader.server.node().memberId();
     }
@@ -91,16 +94,19 @@ final class EmbeddedMember {
         try {
             server.ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException(config.name() + " does not serve; see its log", e);
+            throw new IllegalStateException(
+                    config.name() + " did not become ready; see the server log", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while " + config.name() + " started", e);
+            throw new IllegalStateException(
+                    "interrupted while waiting for " + config.name() + " to start", e);
         }
     }
 
     void stop() {
         if (server == null) return;
-        // Its heir may have stopped a moment ago, and would be waited for in vain.
+        // Skip the leadership transfer: the transferee may have just stopped, and the transfer
+        // would then time out.
         server.node().skipLeadershipTransfer();
         server.close();
         server = null;

@@ -3,7 +3,8 @@ package io.quorate.embedded;
 import java.nio.file.Path;
 
 /**
- * A real server in this JVM, on free ports of 127.0.0.1, with etcd's defaults.
+ * A single-member server in this JVM, with etcd's default settings, listening on free ports of
+ * 127.0.0.1.
  *
  * <pre>{@code
  * try (var server = EmbeddedServer.inMemory()) {
@@ -11,7 +12,7 @@ import java.nio.file.Path;
  * }
  * }</pre>
  *
- * Servers share nothing, so any number may run side by side. Any thread.
+ * <p>Servers share no state, so any number of them can run concurrently. Thread-safe.
  */
 public final class EmbeddedServer implements AutoCloseable {
     private final EmbeddedCluster cluster;
@@ -21,33 +22,37 @@ public final class EmbeddedServer implements AutoCloseable {
     }
 
     /**
-     * Starts an empty server that keeps its data in the heap, and returns when it serves.
+     * Starts an empty server that stores its data on the heap, and waits until it serves client
+     * requests.
      *
-     * @throws IllegalStateException when it does not serve within a minute
+     * @throws IllegalStateException if the server is not ready within one minute
      */
     public static EmbeddedServer inMemory() {
         return new EmbeddedServer(EmbeddedCluster.bootstrap(1, "memory", DataRoot.temporary()));
     }
 
     /**
-     * Starts a server on the data of a directory, and returns when it serves. Writes are forced to
-     * the disk, and the directory stays when the server is closed.
+     * Starts a server on a data directory and waits until it serves client requests. Writes are
+     * synced to disk, and the directory is kept when the server is closed.
      *
-     * @param directory is made if it is missing; while another server has it, this waits, as etcd
-     *     does
-     * @throws RuntimeException for a directory that is damaged or not writable
+     * @param directory the data directory, created if it does not exist. If another server has
+     *     locked it, this method blocks until the lock is released, as etcd does
+     * @throws RuntimeException if the directory is corrupt or not writable
      */
     public static EmbeddedServer onDisk(Path directory) {
         return new EmbeddedServer(
                 EmbeddedCluster.bootstrap(1, "file", DataRoot.persistent(directory)));
     }
 
-    /** Where gRPC, JSON and the metrics are served: {@code http://127.0.0.1:PORT}. */
+    /**
+     * Returns the client URL, {@code http://127.0.0.1:PORT}, which serves gRPC, the JSON gateway
+     * and metrics.
+     */
     public String endpoint() {
         return cluster.endpoints().getFirst();
     }
 
-    /** Stops the server and frees its ports and temporary files. A second call does nothing. */
+    /** Stops the server, releases its ports and deletes its temporary files. Idempotent. */
     @Override
     public void close() {
         cluster.close();

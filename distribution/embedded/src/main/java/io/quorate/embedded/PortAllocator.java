@@ -9,8 +9,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Ports for members, which must know them before they bind them. They lie below those that systems
- * give to outgoing connections, one of which could otherwise take the port of a stopped member.
+ * Allocates ports for members, which must know their URLs before they bind. The ports lie below the
+ * ephemeral range, so that an outgoing connection cannot take the port of a stopped member.
  */
 final class PortAllocator {
     static final String HOST = "127.0.0.1";
@@ -18,13 +18,13 @@ final class PortAllocator {
     private static final int FIRST_PORT = 10_000;
     private static final int PORT_COUNT = 22_000;
 
-    /** Each JVM begins somewhere else, and goes round. */
+    /** Starts at a random offset in each JVM and wraps around. */
     private static final AtomicInteger NEXT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(PORT_COUNT));
 
     private PortAllocator() {}
 
-    /** A port that is free now. Any thread. */
+    /** Returns a port that is currently free. Thread-safe. */
     static int next() {
         IOException lastFailure = null;
         for (int attempt = 0; attempt < PORT_COUNT; attempt++) {
@@ -35,11 +35,10 @@ final class PortAllocator {
                 lastFailure = e;
             }
         }
-        throw new UncheckedIOException(
-                "this process may listen on no port of " + HOST, lastFailure);
+        throw new UncheckedIOException("cannot bind any port on " + HOST, lastFailure);
     }
 
-    /** Whether a start has failed for a port that was in use. */
+    /** Returns whether a failure was caused by a port that is already in use. */
     static boolean isBindFailure(Throwable failure) {
         return failure instanceof BindException
                 || failure.getCause() != null && isBindFailure(failure.getCause());

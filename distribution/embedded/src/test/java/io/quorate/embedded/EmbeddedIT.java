@@ -42,7 +42,7 @@ class EmbeddedIT {
         return Client.connect(ClientConfig.of(endpoint).withTimeouts(timeout, timeout));
     }
 
-    /** Puts again what has met an election. */
+    /** Puts a value, retrying if the request fails because of a leader election. */
     private static void put(String endpoint, String value) {
         try (Client client = client(endpoint)) {
             client.kv().put("key", value);
@@ -106,7 +106,7 @@ class EmbeddedIT {
     @ParameterizedTest
     @CsvSource({"1, memory", "3, file"})
     void closeReleasesPortsFilesAndThreads(int size, String storage) throws Exception {
-        // Libraries begin some threads once for a JVM.
+        // Libraries start some threads once per JVM; let them do so before taking the baseline.
         try (var first = EmbeddedServer.inMemory()) {
             putAndWatch(first.endpoint());
         }
@@ -126,11 +126,11 @@ class EmbeddedIT {
         }
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
             boolean isJdkThread = thread.getName().matches("ForkJoinPool.*|Keep-Alive.*");
-            // Nobody can end these: findings/helidon-stopped-server-keeps-a-thread.sh.
+            // These cannot be stopped; see findings/helidon-stopped-server-keeps-a-thread.sh.
             boolean isHelidonTimer =
                     thread.isDaemon() && thread.getName().matches("helidon-.*timer");
             if (before.contains(thread) || isJdkThread || isHelidonTimer) continue;
-            assertTrue(thread.join(Duration.ofSeconds(30)), thread + " still runs");
+            assertTrue(thread.join(Duration.ofSeconds(30)), thread + " is still running");
         }
     }
 
@@ -168,8 +168,8 @@ class EmbeddedIT {
             startMillis.add(TimeUnit.NANOSECONDS.toMillis(readyNanos - startNanos));
             stopMillis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - readyNanos));
         }
-        System.out.printf("%s, ms: up %s, down %s%n", label, startMillis, stopMillis);
-        System.out.printf("%d KiB stay of each%n", (heapBytes() - heap) / rounds >> 10);
+        System.out.printf("%s, ms: start %s, stop %s%n", label, startMillis, stopMillis);
+        System.out.printf("%d KiB retained per instance%n", (heapBytes() - heap) / rounds >> 10);
     }
 
     private static long heapBytes() {

@@ -7,8 +7,8 @@ import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
 
 /**
- * Login; users and roles are plain calls of {@code AuthGrpc}'s methods. Thread-safe. See {@link
- * Client} for blocking and failures.
+ * Client for the Auth service. For user and role management, pass the methods of {@code AuthGrpc}
+ * to {@link Client#call}. Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class AuthClient {
     private final Client client;
@@ -17,7 +17,10 @@ public final class AuthClient {
         this.client = client;
     }
 
-    /** A token for a user; a client with credentials does this by itself. */
+    /**
+     * Authenticates a user and returns an auth token. A client configured with credentials does
+     * this automatically.
+     */
     public AuthenticateResponse authenticate(String user, String password) {
         return client.call(
                 AuthGrpc.getAuthenticateMethod(),
@@ -25,6 +28,7 @@ public final class AuthClient {
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
+    /** Returns whether authentication is enabled, and the revision of the auth store. */
     public AuthStatusResponse status() {
         return client.call(
                 AuthGrpc.getAuthStatusMethod(),

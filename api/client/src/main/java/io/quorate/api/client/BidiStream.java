@@ -4,22 +4,24 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Optional;
 
 /**
- * An open call with requests and answers. Sending and reading may be done by two threads, each by
- * one at a time.
+ * A bidirectional streaming RPC. One thread at a time may send, concurrently with one thread that
+ * receives.
  */
 public final class BidiStream<Q, S> implements ResponseStream<S> {
-    /** Messages asked for ahead of the reader. */
+    /** The number of messages requested from the server ahead of the reader. */
     private static final int PREFETCH_MESSAGES = 16;
 
     private final ClientCall<Q, S> call;
 
-    // Guarded by the monitor.
+    // Guarded by this.
     private final ArrayDeque<S> received = new ArrayDeque<>();
-    private Status finalStatus;
+    private @Nullable Status finalStatus;
     private Metadata trailers = new Metadata();
     private int consumed;
 
@@ -30,14 +32,14 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
     }
 
     /**
-     * Sends a request; blocks while the server does not take the ones before. Does nothing once the
-     * stream has ended: {@link #next} tells how.
+     * Sends a request, blocking while flow control holds back earlier ones. Does nothing once the
+     * stream has ended; {@link #next} reports the final status.
      */
     public void send(Q request) {
         call.sendMessage(request);
     }
 
-    /** No more requests will come; answers still may. */
+    /** Signals that no more requests will be sent. Responses may still arrive. */
     public void halfClose() {
         call.halfClose();
     }
@@ -81,7 +83,7 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
         call.cancel("closed by the caller", null);
     }
 
-    /** In the thread that reads from the server: hands over and goes. */
+    /** Runs on the connection's reader thread, so it only queues events and never blocks. */
     private final class Listener extends ClientCall.Listener<S> {
         @Override
         public void onMessage(S message) {

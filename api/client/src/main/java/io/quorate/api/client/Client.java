@@ -18,6 +18,8 @@ import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
 import io.quorate.api.proto.WatchCreateRequest;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,17 +33,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A client of an etcd-compatible cluster: the one object to make, to share between threads and to
- * close.
+ * A client for an etcd-compatible cluster. Thread-safe: create one instance, share it, and close it
+ * when done.
  *
- * <p>The methods of the parts ({@link #kv}, {@link #leases}, ...) and {@link #call} block the
- * calling thread until the answer has come; virtual threads make that cheap. Failures are {@link
- * StatusRuntimeException}s with gRPC's code and the server's text. An interrupt of a waiting thread
- * cancels its call and fails it with CANCELLED, the interrupt stays set.
+ * <p>{@link #call} and the methods of the service facades ({@link #kv}, {@link #leases} and so on)
+ * block until the response arrives, which is cheap on virtual threads. Failures are reported as
+ * {@link StatusRuntimeException} with the gRPC status code and the server's message. Interrupting a
+ * blocked thread cancels its RPC with CANCELLED and leaves the interrupt status set.
  *
- * <p>Calls go round the endpoints. When one is unavailable a call is made again elsewhere, with
- * back-off, if that is safe: reads always, writes only when they have surely not reached a member.
- * So a write that fails with UNAVAILABLE may or may not have been done.
+ * <p>Requests are distributed round-robin across the endpoints. If an endpoint is unavailable, the
+ * request is retried on another one, with backoff, provided that this is safe: reads are always
+ * retried, writes only if they have certainly not reached a member. A write that fails with
+ * UNAVAILABLE may therefore have been applied.
  */
 public final class Client implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN =
@@ -49,7 +52,7 @@ public final class Client implements AutoCloseable {
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** grpc-go's clients do not ping more often; servers end connections that do. */
+    /** The minimum in grpc-go. Servers close connections that ping more often. */
     private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
 
     private final ClientConfig config;
@@ -90,23 +93,31 @@ public final class Client implements AutoCloseable {
         this.leaseRenewer = new LeaseRenewer(this);
     }
 
-    /** Makes a client. Connects with the first call, so this neither blocks nor fails. */
+    /**
+     * Creates a client. The connection is established by the first request, so this method neither
+     * blocks nor fails.
+     */
     public static Client connect(ClientConfig config) {
         return new Client(config);
     }
 
-    /** What this client was made with. */
+    /** Returns the configuration that this client was created with. */
     public ClientConfig config() {
         return config;
     }
 
-    /** From now on calls go to these endpoints; what runs at others may end there. */
+    /**
+     * Replaces the endpoints for subsequent requests. Requests in flight on removed endpoints are
+     * allowed to complete.
+     *
+     * @throws IllegalArgumentException if an endpoint is malformed
+     */
     public void setEndpoints(List<String> newEndpoints) {
         connections.replace(newEndpoints);
         endpoints = List.copyOf(newEndpoints);
     }
 
-    /** Where calls go now: those of the configuration, or others that were found since. */
+    /** Returns the current endpoints: the configured ones, unless they have been replaced. */
     public List<String> endpoints() {
         return endpoints;
     }
@@ -120,68 +131,76 @@ public final class Client implements AutoCloseable {
         failureListener = listener;
     }
 
-    // ---- the parts of the API
+    // ---- Service facades
 
-    /** Keys and values. */
+    /** Returns the client for the KV service. */
     public KvClient kv() {
         return new KvClient(this);
     }
 
     /**
-     * Watches keys; returns when the server knows the watch, so that a change made after this is
-     * seen. Of the request a watch id is not used.
+     * Creates a watch. Blocks until the server has confirmed it, so every change made after this
+     * method returns is observed.
      *
-     * @throws WatchCanceledException when the server does not create it
+     * @param request the key range and options; its watch ID is ignored
+     * @throws WatchCanceledException if the server rejects the watch
      */
     public Watch watch(WatchCreateRequest request) {
         return new Watch(this, request.toBuilder().clearWatchId().build());
     }
 
-    /** Watches one key from now on. */
+    /** Creates a watch on a single key, starting after the current revision. */
     public Watch watch(String key) {
         return watch(WatchCreateRequest.newBuilder().setKey(Keys.of(key)).build());
     }
 
-    /** Leases. */
+    /** Returns the client for the Lease service. */
     public LeaseClient leases() {
         return new LeaseClient(this, leaseRenewer);
     }
 
-    /** Locks. */
+    /** Returns the client for the Lock service. */
     public LockClient locks() {
         return new LockClient(this);
     }
 
-    /** Elections. */
+    /** Returns the client for the Election service. */
     public ElectionClient elections() {
         return new ElectionClient(this);
     }
 
-    /** Members. */
+    /** Returns the client for the Cluster service, which manages members. */
     public ClusterClient cluster() {
         return new ClusterClient(this);
     }
 
-    /** Status, alarms, snapshots. */
+    /** Returns the client for the Maintenance service: status, alarms and snapshots. */
     public MaintenanceClient maintenance() {
         return new MaintenanceClient(this);
     }
 
-    /** Login. */
+    /** Returns the client for the Auth service. */
     public AuthClient auth() {
         return new AuthClient(this);
     }
 
-    // ---- calls
+    // ---- Generic RPCs
 
-    /** As {@link #callAsync}, waiting for the answer. */
+    /**
+     * Makes a unary RPC and blocks until it completes. See {@link #callAsync(MethodDescriptor,
+     * Object, RetryPolicy)}.
+     *
+     * @throws StatusRuntimeException if the RPC fails
+     */
     public <Q, S> S call(MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy) {
         return await(callAsync(method, request, retryPolicy));
     }
 
     /**
-     * Makes a unary call within {@link ClientConfig#callTimeout}. Cancelling the future cancels the
-     * call. The future's stages run in the thread that reads from the server and must not block.
+     * Starts a unary RPC with the deadline {@link ClientConfig#callTimeout}.
+     *
+     * @return a future for the response. Cancelling it cancels the RPC. Dependent stages run on the
+     *     connection's reader thread and must not block
      */
     public <Q, S> CompletableFuture<S> callAsync(
             MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy) {
@@ -192,7 +211,9 @@ public final class Client implements AutoCloseable {
         return callAsync(method, request, retryPolicy, deadline);
     }
 
-    /** For calls that wait for others, as a lock does: no deadline. */
+    /**
+     * Makes a unary RPC without a deadline, for methods that wait for other clients, such as Lock.
+     */
     <Q, S> S callWithoutDeadline(MethodDescriptor<Q, S> method, Q request) {
         return await(callAsync(method, request, RetryPolicy.NON_IDEMPOTENT, null));
     }
@@ -203,11 +224,12 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * Makes a unary call on behalf of somebody else, as a proxy does. As {@link
-     * #callAsync(MethodDescriptor, Object, RetryPolicy)} in all else.
+     * Starts a unary RPC with explicit metadata and deadline, for example on behalf of a proxy's
+     * client. Otherwise behaves like {@link #callAsync(MethodDescriptor, Object, RetryPolicy)}.
      *
-     * @param metadata goes along with each attempt, beside what this client has to say; not changed
-     * @param deadline of all attempts together; null for none
+     * @param metadata sent with each attempt, in addition to this client's own metadata; not
+     *     modified
+     * @param deadline the deadline for all attempts together; null for none
      */
     public <Q, S> CompletableFuture<S> callAsync(
             MethodDescriptor<Q, S> method,
@@ -222,21 +244,21 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * A connection to the next member, for streams on behalf of somebody else: they carry the
-     * metadata and the options that they are given, nothing of this client's, and are not opened
-     * again. Each endpoint is tried once, and the calling thread waits.
+     * Returns a channel to the next endpoint, for streams that a proxy forwards. RPCs on it carry
+     * only the metadata and options that the caller passes, and are not retried. Blocks while
+     * connecting, and tries each endpoint once.
      *
-     * @param deadline for connecting; null for none
-     * @throws StatusRuntimeException UNAVAILABLE when no endpoint can be reached
+     * @param deadline the deadline for connecting; null for none
+     * @throws StatusRuntimeException UNAVAILABLE if no endpoint can be reached
      */
     public Channel channel(Deadline deadline) {
         return await(connectAsync(deadline));
     }
 
     /**
-     * Opens a stream of answers to one request. Not made again when it fails.
+     * Starts a server-streaming RPC, which is not retried on failure.
      *
-     * @param timeout for the whole of it; zero for none
+     * @param timeout the timeout for the entire stream; zero for none
      */
     public <Q, S> ResponseStream<S> stream(
             MethodDescriptor<Q, S> method, Q request, Duration timeout) {
@@ -247,9 +269,9 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * Opens a stream of requests and answers. Not made again when it fails.
+     * Starts a bidirectional streaming RPC, which is not retried on failure.
      *
-     * @param timeout for the whole of it; zero for none
+     * @param timeout the timeout for the entire stream; zero for none
      */
     public <Q, S> BidiStream<Q, S> open(MethodDescriptor<Q, S> method, Duration timeout) {
         CallOptions options = CallOptions.DEFAULT.withExecutor(Runnable::run);
@@ -261,7 +283,12 @@ public final class Client implements AutoCloseable {
         return new BidiStream<>(connection.newCall(method, options), metadata);
     }
 
-    /** Waits for a future of this client; its failure is thrown as a StatusRuntimeException. */
+    /**
+     * Blocks until a future returned by this client completes, and returns its result.
+     *
+     * @throws StatusRuntimeException if the future fails; CANCELLED if it is cancelled or the
+     *     thread is interrupted
+     */
     public static <T> T await(CompletableFuture<T> future) {
         try {
             return future.get();
@@ -284,7 +311,7 @@ public final class Client implements AutoCloseable {
         return trailers == null ? new Metadata() : trailers;
     }
 
-    // ---- what calls need
+    // ---- Package-private support for RPCs
 
     ConnectionPool connections() {
         return connections;
@@ -298,8 +325,8 @@ public final class Client implements AutoCloseable {
         return executor;
     }
 
-    /** A connection, trying each endpoint once. */
-    CompletableFuture<GrpcClientConnection> connectAsync(Deadline deadline) {
+    /** Obtains a connection, trying each endpoint once. */
+    CompletableFuture<GrpcClientConnection> connectAsync(@Nullable Deadline deadline) {
         CompletableFuture<GrpcClientConnection> result = new CompletableFuture<>();
         connectAsync(connections.size(), result);
         if (deadline != null) {
@@ -338,7 +365,7 @@ public final class Client implements AutoCloseable {
                 });
     }
 
-    private ConnectionException lastFailure() {
+    private @Nullable ConnectionException lastFailure() {
         List<ConnectionException> failures = connections.failures();
         return failures.isEmpty() ? null : failures.getLast();
     }
@@ -351,7 +378,10 @@ public final class Client implements AutoCloseable {
         return cause.getMessage();
     }
 
-    /** The metadata of the next call: leader required, token. Authenticates when needed. */
+    /**
+     * Builds the metadata for an RPC: the require-leader flag and the auth token. Authenticates
+     * first if no token is cached.
+     */
     CompletableFuture<Metadata> metadataAsync(GrpcClientConnection connection) {
         Metadata metadata = new Metadata();
         if (config.requireLeader()) {
@@ -372,7 +402,10 @@ public final class Client implements AutoCloseable {
                 });
     }
 
-    /** Empty while the cluster's auth is not enabled: then a token is neither had nor needed. */
+    /**
+     * Obtains a token. The result is empty if authentication is disabled in the cluster, in which
+     * case no token is needed.
+     */
     private CompletableFuture<Optional<String>> authenticateAsync(GrpcClientConnection connection) {
         var credentials = config.credentials().orElseThrow();
         AuthenticateRequest request =
@@ -408,12 +441,15 @@ public final class Client implements AutoCloseable {
         return result;
     }
 
-    /** The server refused the token: the next call asks for another. */
+    /**
+     * Discards the cached token after the server has rejected it, so that the next RPC
+     * authenticates again.
+     */
     void invalidateToken() {
         token = Optional.empty();
     }
 
-    /** Ends every call with CANCELLED, and the connections. Harmless when repeated. */
+    /** Cancels all RPCs with CANCELLED and closes the connections. Idempotent. */
     @Override
     public void close() {
         leaseRenewer.close();

@@ -16,7 +16,10 @@ import io.quorate.api.proto.MemberUpdateResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The members of the cluster (CL-*). Thread-safe. See {@link Client} for blocking and failures. */
+/**
+ * Client for the Cluster service, which manages members. Thread-safe. See {@link Client} for
+ * blocking and error handling.
+ */
 public final class ClusterClient {
     private final Client client;
 
@@ -25,8 +28,10 @@ public final class ClusterClient {
     }
 
     /**
-     * @param linearizable whether to ask for the list as the cluster agrees on it, rather than as
-     *     the answering member knows it
+     * Lists the members.
+     *
+     * @param linearizable true to confirm the list with a quorum, false to return the local view of
+     *     the responding member
      */
     public MemberListResponse list(boolean linearizable) {
         return client.call(
@@ -36,7 +41,9 @@ public final class ClusterClient {
     }
 
     /**
-     * @param learner whether it shall not vote yet
+     * Adds a member.
+     *
+     * @param learner whether to add it as a non-voting learner
      */
     public MemberAddResponse add(List<String> peerUrls, boolean learner) {
         return client.call(
@@ -48,6 +55,7 @@ public final class ClusterClient {
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
+    /** Removes the member with the given ID. */
     public MemberRemoveResponse remove(long id) {
         return client.call(
                 ClusterGrpc.getMemberRemoveMethod(),
@@ -55,6 +63,7 @@ public final class ClusterClient {
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
+    /** Replaces the peer URLs of the member with the given ID. */
     public MemberUpdateResponse update(long id, List<String> peerUrls) {
         return client.call(
                 ClusterGrpc.getMemberUpdateMethod(),
@@ -62,7 +71,7 @@ public final class ClusterClient {
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
-    /** Makes a learner a voter. */
+    /** Promotes a learner to a voting member. */
     public MemberPromoteResponse promote(long id) {
         return client.call(
                 ClusterGrpc.getMemberPromoteMethod(),
@@ -70,7 +79,7 @@ public final class ClusterClient {
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
-    /** From now on calls go to the client URLs of the members that are started. */
+    /** Replaces the client's endpoints with the client URLs of all started voting members. */
     public void syncEndpoints() {
         List<String> urls = new ArrayList<>();
         for (Member member : list(true).getMembersList()) {

@@ -16,7 +16,8 @@ import io.quorate.api.proto.election.ResignResponse;
 import java.time.Duration;
 
 /**
- * Elections held by the server (EL-*). Thread-safe. See {@link Client} for blocking and failures.
+ * Client for the server-side Election service. Thread-safe. See {@link Client} for blocking and
+ * error handling.
  */
 public final class ElectionClient {
     private final Client client;
@@ -26,11 +27,13 @@ public final class ElectionClient {
     }
 
     /**
-     * Waits until this candidate leads; without a time limit: an interrupt gives up.
+     * Campaigns in an election and blocks until this candidate is the leader. There is no timeout;
+     * interrupt the thread to withdraw.
      *
-     * @param lease leadership ends with it
-     * @param value what observers see
-     * @return whose leader key is what the other methods take
+     * @param name the name of the election
+     * @param lease the ID of the lease whose expiry or revocation ends the leadership
+     * @param value the value that observers see
+     * @return a response with the leader key, which {@link #proclaim} and {@link #resign} require
      */
     public CampaignResponse campaign(ByteString name, long lease, ByteString value) {
         return client.callWithoutDeadline(
@@ -38,7 +41,7 @@ public final class ElectionClient {
                 CampaignRequest.newBuilder().setName(name).setLease(lease).setValue(value).build());
     }
 
-    /** Changes what observers see. */
+    /** Updates the leader's value without a new election. */
     public ProclaimResponse proclaim(LeaderKey leader, ByteString value) {
         return client.call(
                 ElectionGrpc.getProclaimMethod(),
@@ -46,7 +49,7 @@ public final class ElectionClient {
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
-    /** The leader now. */
+    /** Returns the current leader. */
     public LeaderResponse leader(ByteString name) {
         return client.call(
                 ElectionGrpc.getLeaderMethod(),
@@ -54,7 +57,9 @@ public final class ElectionClient {
                 RetryPolicy.IDEMPOTENT);
     }
 
-    /** Every leader from now on; not begun again when it fails. */
+    /**
+     * Streams the current leader and every later one. The stream is not resumed after a failure.
+     */
     public ResponseStream<LeaderResponse> observe(ByteString name) {
         return client.stream(
                 ElectionGrpc.getObserveMethod(),
@@ -62,6 +67,7 @@ public final class ElectionClient {
                 Duration.ZERO);
     }
 
+    /** Gives up leadership, so that the next candidate is elected. */
     public ResignResponse resign(LeaderKey leader) {
         return client.call(
                 ElectionGrpc.getResignMethod(),

@@ -2,25 +2,29 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
-/** Key ranges as the API writes them: from a key up to, and without, a range end. */
+/** Helpers for keys and key ranges. The API represents a range as {@code [key, range_end)}. */
 public final class Keys {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private Keys() {}
 
-    /** The bytes of a text in UTF-8. */
+    /** Returns the UTF-8 encoding of a string. */
     public static ByteString of(String text) {
         return ByteString.copyFromUtf8(text);
     }
 
-    /** The {@code key} that a range over a prefix begins with: the empty prefix begins at 0. */
+    /**
+     * Returns the {@code key} of the range of all keys with a prefix: the prefix itself, or a
+     * single zero byte for the empty prefix.
+     */
     public static ByteString prefixStart(ByteString prefix) {
         return prefix.isEmpty() ? ZERO : prefix;
     }
 
     /**
-     * The {@code range_end} of all keys with a prefix: the prefix with its last byte raised,
-     * without the 0xff bytes that cannot be; one 0 byte, "to the end", if nothing is left.
+     * Returns the {@code range_end} of the range of all keys with a prefix: the prefix without
+     * trailing 0xff bytes, with its last byte incremented. If no byte remains, returns {@link
+     * #unboundedEnd}.
      */
     public static ByteString prefixEnd(ByteString prefix) {
         byte[] end = prefix.toByteArray();
@@ -33,7 +37,10 @@ public final class Keys {
         return ZERO;
     }
 
-    /** The {@code range_end} of all keys from a key on. */
+    /**
+     * Returns the {@code range_end} that selects all keys greater than or equal to {@code key}: a
+     * single zero byte.
+     */
     public static ByteString unboundedEnd() {
         return ZERO;
     }

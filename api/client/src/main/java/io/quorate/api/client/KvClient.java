@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keys and values. Reads are linearizable unless the request says {@code serializable}.
- * Thread-safe; see {@link Client} for blocking and failures.
+ * Client for the KV service. Reads are linearizable unless the request sets {@code serializable}.
+ * Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class KvClient {
     private final Client client;
@@ -31,13 +31,16 @@ public final class KvClient {
         this.client = client;
     }
 
-    /** The key as it is now. */
+    /** Returns the current value of a key, or empty if the key does not exist. */
     public Optional<KeyValue> get(String key) {
         RangeResponse response = range(RangeRequest.newBuilder().setKey(Keys.of(key)).build());
         return response.getKvsCount() == 0 ? Optional.empty() : Optional.of(response.getKvs(0));
     }
 
-    /** All keys that begin with the prefix, in order, in one answer. */
+    /**
+     * Returns all key-value pairs with the given prefix, in key order, fetched in a single
+     * response.
+     */
     public List<KeyValue> prefix(String prefix) {
         ByteString bytes = Keys.of(prefix);
         return range(
@@ -48,19 +51,22 @@ public final class KvClient {
                 .getKvsList();
     }
 
+    /** Reads a key or a range of keys. */
     public RangeResponse range(RangeRequest request) {
         return client.call(KVGrpc.getRangeMethod(), request, RetryPolicy.IDEMPOTENT);
     }
 
     /**
-     * A large range in pieces, from one revision (KV-25; etcd 3.7). Not begun again when it fails.
+     * Streams a large range in chunks, all from the same revision. Requires etcd 3.7. The stream is
+     * not resumed after a failure.
      *
-     * @param timeout for the whole of it; zero for none
+     * @param timeout the timeout for the entire stream; zero for none
      */
     public ResponseStream<RangeStreamResponse> rangeStream(RangeRequest request, Duration timeout) {
         return client.stream(KVGrpc.getRangeStreamMethod(), request, timeout);
     }
 
+    /** Sets the value of a key. Both are encoded as UTF-8. */
     public PutResponse put(String key, String value) {
         return put(PutRequest.newBuilder().setKey(Keys.of(key)).setValue(Keys.of(value)).build());
     }
@@ -72,7 +78,7 @@ public final class KvClient {
     /**
      * Deletes a key.
      *
-     * @return whether it was there
+     * @return whether the key existed
      */
     public boolean delete(String key) {
         return delete(DeleteRangeRequest.newBuilder().setKey(Keys.of(key)).build()).getDeleted()
@@ -83,14 +89,15 @@ public final class KvClient {
         return client.call(KVGrpc.getDeleteRangeMethod(), request, RetryPolicy.NON_IDEMPOTENT);
     }
 
+    /** Executes a transaction atomically. */
     public TxnResponse txn(TxnRequest request) {
         return client.call(KVGrpc.getTxnMethod(), request, RetryPolicy.NON_IDEMPOTENT);
     }
 
     /**
-     * Forgets history before a revision.
+     * Compacts the MVCC history, discarding superseded values before the given revision.
      *
-     * @param physical whether to wait until it is gone from the disk too
+     * @param physical whether to wait until the compacted revisions have been removed from storage
      */
     public CompactionResponse compact(long revision, boolean physical) {
         return client.call(

@@ -15,7 +15,9 @@ import io.quorate.api.proto.LeaseTimeToLiveResponse;
 
 import java.util.function.Consumer;
 
-/** Leases. Thread-safe; see {@link Client} for blocking and failures. */
+/**
+ * Client for the Lease service. Thread-safe. See {@link Client} for blocking and error handling.
+ */
 public final class LeaseClient {
     private final Client client;
     private final LeaseRenewer renewer;
@@ -25,15 +27,15 @@ public final class LeaseClient {
         this.renewer = renewer;
     }
 
-    /** Grants a lease of an id the server chooses; its TTL in seconds may be raised (LE-04). */
+    /** Grants a lease with a server-assigned ID. The server may raise the TTL to its minimum. */
     public LeaseGrantResponse grant(long ttlSeconds) {
         return grant(ttlSeconds, 0);
     }
 
     /**
-     * As {@link #grant(long)}.
+     * Grants a lease with the given ID. The server may raise the TTL to its minimum.
      *
-     * @param id of the lease; 0 lets the server choose
+     * @param id the lease ID; 0 lets the server assign one
      */
     public LeaseGrantResponse grant(long ttlSeconds, long id) {
         return client.call(
@@ -42,7 +44,7 @@ public final class LeaseClient {
                 RetryPolicy.IDEMPOTENT);
     }
 
-    /** Ends a lease and deletes its keys. */
+    /** Revokes a lease and deletes the keys attached to it. */
     public LeaseRevokeResponse revoke(long id) {
         return client.call(
                 LeaseGrpc.getLeaseRevokeMethod(),
@@ -51,9 +53,9 @@ public final class LeaseClient {
     }
 
     /**
-     * What is left of a lease; a TTL of -1 for one that is not there (LE-10).
+     * Returns the remaining TTL of a lease in seconds, which is -1 if the lease does not exist.
      *
-     * @param includeKeys whether to list its keys
+     * @param includeKeys whether to list the keys attached to the lease
      */
     public LeaseTimeToLiveResponse timeToLive(long id, boolean includeKeys) {
         return client.call(
@@ -62,6 +64,7 @@ public final class LeaseClient {
                 RetryPolicy.IDEMPOTENT);
     }
 
+    /** Lists the IDs of all leases. */
     public LeaseLeasesResponse list() {
         return client.call(
                 LeaseGrpc.getLeaseLeasesMethod(),
@@ -72,7 +75,7 @@ public final class LeaseClient {
     /**
      * Renews a lease once.
      *
-     * @throws io.grpc.StatusRuntimeException NOT_FOUND when it is not there any more
+     * @throws io.grpc.StatusRuntimeException NOT_FOUND if the lease has expired or was revoked
      */
     public LeaseKeepAliveResponse keepAliveOnce(long id) {
         try (var stream =
@@ -82,7 +85,9 @@ public final class LeaseClient {
                     stream.next()
                             .orElseThrow(() ->
                                     Status.UNAVAILABLE
-                                            .withDescription("no answer to a keepalive")
+                                            .withDescription(
+                                                    "the keep-alive stream ended without a"
+                                                            + " response")
                                             .asRuntimeException());
             if (response.getTTL() <= 0) {
                 throw LeaseRenewer.notFound().asRuntimeException();
@@ -91,16 +96,19 @@ public final class LeaseClient {
         }
     }
 
-    /** Renews a lease every third of its TTL until it is closed or the lease is gone. */
+    /**
+     * Renews a lease in the background, every third of its TTL, until the returned handle is closed
+     * or the lease is lost.
+     */
     public LeaseKeepAlive keepAlive(long id) {
         return keepAlive(id, response -> {});
     }
 
     /**
-     * As {@link #keepAlive(long)}; all leases of a client share a stream, which is made again when
-     * it is lost.
+     * Like {@link #keepAlive(long)}, with a callback. All leases of a client share one stream,
+     * which is reopened after a failure.
      *
-     * @param onRenewal told of each renewal; must not block
+     * @param onRenewal called after each successful renewal; must not block
      */
     public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
         return renewer.register(id, onRenewal);

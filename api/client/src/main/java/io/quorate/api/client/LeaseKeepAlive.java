@@ -2,19 +2,25 @@ package io.quorate.api.client;
 
 import java.util.concurrent.CompletableFuture;
 
-/** A lease that is being renewed; see {@link LeaseClient#keepAlive}. Thread-safe. */
+/**
+ * A handle for the background renewal of a lease; see {@link LeaseClient#keepAlive}. Thread-safe.
+ */
 public interface LeaseKeepAlive extends AutoCloseable {
-    /** The lease. */
+    /** Returns the lease ID. */
     long id();
 
     /**
-     * Completes normally after {@link #close}; exceptionally, with a StatusRuntimeException, when
-     * the lease can no longer be counted on: NOT_FOUND when the server said that it is gone,
-     * DEADLINE_EXCEEDED when no renewal was answered within its TTL.
+     * Returns a future that completes when renewal stops. It completes normally after {@link
+     * #close}. It fails with a {@code StatusRuntimeException} when the lease must be considered
+     * lost: NOT_FOUND if the server reports that it no longer exists, DEADLINE_EXCEEDED if no
+     * renewal was acknowledged within its TTL.
      */
     CompletableFuture<Void> completion();
 
-    /** Stops renewing; the lease lives on until its TTL has passed. Harmless when repeated. */
+    /**
+     * Stops renewing the lease. The lease is not revoked, and expires when its TTL has elapsed.
+     * Idempotent.
+     */
     @Override
     void close();
 }

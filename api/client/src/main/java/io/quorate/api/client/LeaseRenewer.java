@@ -19,11 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Renews leases over one stream. A virtual thread reads it, and opens another when it breaks; it
- * lives while there is a lease to keep. Each lease has a timer: a third of the TTL after an answer
- * it is renewed, and if the answer does not come within the TTL it is given up.
+ * Renews all leases of a client over one keep-alive stream. A background thread reads the stream
+ * and reopens it after a failure; it exits when no leases remain. Each lease has a timer that sends
+ * a renewal one third of the TTL after the last response, and reports the lease as lost if no
+ * response arrives within the TTL.
  *
- * <p>Thread-safe; the monitor is not held over I/O or callbacks.
+ * <p>Thread-safe. The monitor is not held during I/O or callbacks.
  */
 final class LeaseRenewer implements AutoCloseable {
     private static final long RECONNECT_MILLIS = 500;
@@ -83,7 +84,7 @@ final class LeaseRenewer implements AutoCloseable {
         }
     }
 
-    /** Ends the thread when there is nothing to keep. */
+    /** Returns false, and marks the reader thread as stopped, if no leases remain. */
     private synchronized boolean shouldContinue() {
         running = !closed && !entries.isEmpty();
         return running;
@@ -142,7 +143,7 @@ final class LeaseRenewer implements AutoCloseable {
         try {
             wait(RECONNECT_MILLIS);
         } catch (InterruptedException e) {
-            // Nobody interrupts this thread, and it has nothing to stop for.
+            // This thread is private and is never interrupted.
             throw new AssertionError(e);
         }
     }
@@ -164,7 +165,7 @@ final class LeaseRenewer implements AutoCloseable {
             }
         }
         if (entries.isEmpty()) {
-            // Ends the reader's wait, and with it the thread.
+            // Unblocks the reader thread, which then exits.
             stream.ifPresent(BidiStream::close);
             notifyAll();
         }
@@ -192,7 +193,8 @@ final class LeaseRenewer implements AutoCloseable {
         Entry(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
             this.id = id;
             this.onRenewal = onRenewal;
-            // The TTL is not known before the first answer; as etcd's client.
+            // The TTL is unknown until the first response. etcd's client uses the same initial
+            // timeout.
             long initialTimeoutNanos = client.config().connectTimeout().plusSeconds(1).toNanos();
             this.deadlineNanos = System.nanoTime() + initialTimeoutNanos;
             this.timer = schedule(initialTimeoutNanos / 2);
@@ -235,8 +237,8 @@ final class LeaseRenewer implements AutoCloseable {
             try {
                 onRenewal.accept(response);
             } catch (RuntimeException e) {
-                // The other leases must not suffer from this one's listener.
-                LOG.log(System.Logger.Level.ERROR, "a listener to keepalives failed", e);
+                // A failing listener must not affect other leases.
+                LOG.log(System.Logger.Level.ERROR, "lease keep-alive listener failed", e);
             }
         }
 
@@ -252,12 +254,12 @@ final class LeaseRenewer implements AutoCloseable {
                                         nanos,
                                         TimeUnit.NANOSECONDS));
             } catch (RejectedExecutionException e) {
-                // The client was closed; close() ends this entry.
+                // The client is closed, and close() completes this entry.
                 return Optional.empty();
             }
         }
 
-        /** A third of the TTL has passed since the last answer, or another third. */
+        /** Sends a renewal, or fails the entry if its deadline has passed. */
         private void onTimer() {
             long remaining;
             synchronized (this) {
@@ -267,14 +269,16 @@ final class LeaseRenewer implements AutoCloseable {
                 complete(
                         Optional.of(
                                 Status.DEADLINE_EXCEEDED
-                                        .withDescription("no keepalive was answered within the TTL")
+                                        .withDescription(
+                                                "no keep-alive response within the lease TTL")
                                         .asRuntimeException()));
                 return;
             }
             synchronized (this) {
-                // Before the renewal, whose answer replaces this timer.
+                // Reschedules before sending, because the response replaces this timer.
                 timer.ifPresent(t -> t.cancel(false));
-                // Half of what is left: asks again before the end, and not too often.
+                // Half of the remaining time, so that there is another attempt before the deadline
+                // without flooding the server.
                 timer = schedule(Math.max(remaining / 2, TimeUnit.MILLISECONDS.toNanos(200)));
             }
             renew();

@@ -9,8 +9,8 @@ import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.api.proto.lock.UnlockResponse;
 
 /**
- * Locks held by the server (LK-*): the same keys as etcd's own clients use. Thread-safe. See {@link
- * Client} for blocking and failures.
+ * Client for the server-side Lock service, which uses the same keys as etcd's client-side locks.
+ * Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class LockClient {
     private final Client client;
@@ -20,11 +20,13 @@ public final class LockClient {
     }
 
     /**
-     * Waits until the lock is held; without a time limit: an interrupt gives up, and the key that
-     * waited is removed.
+     * Acquires a lock, blocking until it is available. There is no timeout. Interrupting the thread
+     * abandons the attempt and removes its key from the wait queue.
      *
-     * @param lease the lock is let go when this ends; 0 makes one of 60 s
-     * @return whose key is what {@link #unlock} takes
+     * @param name the name of the lock
+     * @param lease the ID of the lease whose expiry or revocation releases the lock; 0 creates a
+     *     lease with a TTL of 60 s
+     * @return a response with the ownership key, which {@link #unlock} requires
      */
     public LockResponse lock(ByteString name, long lease) {
         return client.callWithoutDeadline(
@@ -32,6 +34,7 @@ public final class LockClient {
                 LockRequest.newBuilder().setName(name).setLease(lease).build());
     }
 
+    /** Releases a lock, given the ownership key that {@link #lock} returned. */
     public UnlockResponse unlock(ByteString key) {
         return client.call(
                 LockGrpc.getUnlockMethod(),

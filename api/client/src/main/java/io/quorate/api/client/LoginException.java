@@ -1,13 +1,13 @@
 package io.quorate.api.client;
 
 /**
- * The cause of a status that answers the login with the configured user and password, not the call
- * itself, which was never made.
+ * The cause of a status that comes from the implicit Authenticate RPC with the configured
+ * credentials. The requested RPC itself was never sent.
  */
 public final class LoginException extends Exception {
     private static final long serialVersionUID = 1;
 
     LoginException() {
-        super("the login before the call failed", null, false, false);
+        super("authentication failed before the request was sent", null, false, false);
     }
 }

@@ -23,8 +23,9 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
 /**
- * Care of single members (MA-*): most of it concerns the member that answers, so use a client with
- * one endpoint. Thread-safe. See {@link Client} for blocking and failures.
+ * Client for the Maintenance service. Most methods apply only to the member that receives the
+ * request, so use a client with a single endpoint. Thread-safe. See {@link Client} for blocking and
+ * error handling.
  */
 public final class MaintenanceClient {
     private final Client client;
@@ -33,6 +34,7 @@ public final class MaintenanceClient {
         this.client = client;
     }
 
+    /** Returns the status of the member. */
     public StatusResponse status() {
         return client.call(
                 MaintenanceGrpc.getStatusMethod(),
@@ -40,12 +42,15 @@ public final class MaintenanceClient {
                 RetryPolicy.IDEMPOTENT);
     }
 
-    /** Lists, raises or clears alarms. */
+    /** Lists, activates or deactivates alarms. */
     public AlarmResponse alarm(AlarmRequest request) {
         return client.call(MaintenanceGrpc.getAlarmMethod(), request, RetryPolicy.IDEMPOTENT);
     }
 
-    /** Gives free space of the member's store back to the disk; it serves nothing meanwhile. */
+    /**
+     * Defragments the member's store, returning free space to the file system. The member serves no
+     * requests in the meantime.
+     */
     public DefragmentResponse defragment() {
         return client.call(
                 MaintenanceGrpc.getDefragmentMethod(),
@@ -54,9 +59,9 @@ public final class MaintenanceClient {
     }
 
     /**
-     * A hash over keys and history that members agree on.
+     * Returns a hash of the keys and their history, for comparing members.
      *
-     * @param revision up to which; 0 for all
+     * @param revision the last revision to include; 0 for the current one
      */
     public HashKVResponse hashKv(long revision) {
         return client.call(
@@ -65,7 +70,7 @@ public final class MaintenanceClient {
                 RetryPolicy.IDEMPOTENT);
     }
 
-    /** Asks the leader, which must be the endpoint, to hand over to this member. */
+    /** Transfers leadership to the given member. The endpoint must be the current leader. */
     public MoveLeaderResponse moveLeader(long targetId) {
         return client.call(
                 MaintenanceGrpc.getMoveLeaderMethod(),
@@ -74,8 +79,8 @@ public final class MaintenanceClient {
     }
 
     /**
-     * The member's store as a file in pieces, the last 32 bytes of which are the SHA-256 of the
-     * others (MA-14). Not begun again when it fails.
+     * Streams a snapshot of the member's store in chunks. The last 32 bytes are the SHA-256 of all
+     * preceding bytes. The stream is not resumed after a failure.
      */
     public ResponseStream<SnapshotResponse> snapshot() {
         return client.stream(
@@ -85,10 +90,11 @@ public final class MaintenanceClient {
     }
 
     /**
-     * Saves a snapshot. The file appears whole, checked and synced to disk, or not at all.
+     * Saves a snapshot to a file. The file is created atomically, after the checksum has been
+     * verified and the data has been synced to disk.
      *
-     * @return its size in bytes
-     * @throws IOException when it cannot be written, or the hash does not fit
+     * @return the file size in bytes
+     * @throws IOException if the file cannot be written or the checksum does not match
      */
     public long saveSnapshot(Path file) throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".part");

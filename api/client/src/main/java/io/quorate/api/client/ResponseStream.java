@@ -3,20 +3,21 @@ package io.quorate.api.client;
 import java.util.Optional;
 
 /**
- * Messages from the server, in order. For one reading thread; {@link #close} may be called by any.
- * What is not read is not asked for: a slow reader slows the server down.
+ * The responses of a streaming RPC, in order. One thread at a time may read; any thread may call
+ * {@link #close}. Messages are requested on demand, so a slow reader applies backpressure to the
+ * server.
  */
 public interface ResponseStream<S> extends AutoCloseable {
     /**
-     * Waits for the next message.
+     * Blocks until the next message arrives.
      *
-     * @return empty when the server has ended the stream with success
-     * @throws io.grpc.StatusRuntimeException when it ended otherwise; CANCELLED after {@code close}
-     *     or an interrupt
+     * @return the message, or empty if the server has completed the stream successfully
+     * @throws io.grpc.StatusRuntimeException if the stream failed; CANCELLED after {@code close} or
+     *     an interrupt
      */
     Optional<S> next();
 
-    /** Cancels what is not finished. Harmless when repeated. */
+    /** Cancels the RPC unless it has completed. Idempotent. */
     @Override
     void close();
 }

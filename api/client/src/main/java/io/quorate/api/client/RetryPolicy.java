@@ -1,9 +1,12 @@
 package io.quorate.api.client;
 
-/** Whether a call may be made once more after it failed. */
+/** Determines whether a failed unary RPC may be retried. */
 public enum RetryPolicy {
-    /** Changes nothing, or the same when made twice: again whenever a member is unavailable. */
+    /** The request is read-only or idempotent. It is retried whenever a member is unavailable. */
     IDEMPOTENT,
-    /** A write: again only when the first has surely not reached a member. */
+    /**
+     * The request is not safe to apply twice. It is retried only if it has certainly not reached a
+     * member.
+     */
     NON_IDEMPOTENT
 }

@@ -9,6 +9,8 @@ import io.grpc.Status;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.NotProcessedException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,20 +18,20 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A call with one request and one answer, and its attempts:
+ * A unary RPC with retries:
  *
  * <pre>
- *   connect -> (authenticate) -> call -> answered
+ *   connect -> (authenticate) -> send -> response
  *      ^                           |
- *      +------- back off ----------+  unavailable, and safe to repeat
+ *      +------- back off ----------+  unavailable, and safe to retry
  * </pre>
  *
- * The rules are those of etcd's client: a repeatable call is made again when a member is
- * unavailable, any call when it has surely not been processed, and once more when the token was
- * refused.
+ * The rules are those of etcd's client. An idempotent request is retried if a member is
+ * unavailable. Any request is retried if it has certainly not been processed, and once if the auth
+ * token was rejected.
  */
 final class RetryingUnaryCall<Q, S> {
-    /** The end of an attempt: the answer, or a status that is not OK. */
+    /** Receives the result of one attempt: a response, or a status other than OK. */
     interface AttemptListener<S> {
         void onComplete(Optional<S> response, Status status, Metadata trailers);
     }
@@ -37,7 +39,7 @@ final class RetryingUnaryCall<Q, S> {
     private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
     private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
-    /** Auth was off when the call was made, so that it came without a token. */
+    /** Authentication was disabled when the RPC started, so it was sent without a token. */
     private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
 
     private static final Status CLOSED = Status.CANCELLED.withDescription("the client was closed");
@@ -47,14 +49,16 @@ final class RetryingUnaryCall<Q, S> {
     private final Q request;
     private final RetryPolicy retryPolicy;
     private final Metadata extraMetadata;
-    private final Deadline deadline;
+    private final @Nullable Deadline deadline;
     private final CompletableFuture<S> result = new CompletableFuture<>();
     private int failures;
     private boolean tokenRenewed;
 
     /**
-     * @param extraMetadata metadata, beside the client's own
-     * @param deadline of all attempts together; null for none
+     * Creates an RPC, which {@link #attempt} starts.
+     *
+     * @param extraMetadata metadata to send in addition to the client's own
+     * @param deadline the deadline for all attempts together; null for none
      */
     RetryingUnaryCall(
             Client client,
@@ -164,7 +168,7 @@ final class RetryingUnaryCall<Q, S> {
                         || description.equals(USER_NAME_EMPTY));
     }
 
-    /** At once while there are other endpoints to try, then with back-off. */
+    /** Retries immediately while untried endpoints remain, and otherwise after a backoff. */
     private void retryOrFail(Status status, Metadata trailers) {
         failures++;
         if (failures > client.config().retries() || result.isDone()) {
@@ -202,7 +206,7 @@ final class RetryingUnaryCall<Q, S> {
         result.completeExceptionally(status.asRuntimeException(trailers));
     }
 
-    /** Starts a call with one request and one answer. */
+    /** Starts a single attempt of a unary RPC. */
     static <Q, S> void start(
             ClientCall<Q, S> call, Metadata metadata, Q request, AttemptListener<S> listener) {
         call.start(
@@ -221,7 +225,8 @@ final class RetryingUnaryCall<Q, S> {
                         } else if (response.isEmpty()) {
                             listener.onComplete(
                                     Optional.empty(),
-                                    Status.INTERNAL.withDescription("the server sent no answer"),
+                                    Status.INTERNAL.withDescription(
+                                            "the server completed the RPC without a response"),
                                     trailers);
                         } else {
                             listener.onComplete(response, status, trailers);

@@ -9,15 +9,17 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Optional;
 
-/** Writes a snapshot's pieces down and checks the hash it ends with. */
+/** Writes a snapshot stream to a channel and verifies its trailing SHA-256 checksum. */
 final class SnapshotDownloader {
     private static final int HASH_BYTES = 32;
 
     private SnapshotDownloader() {}
 
     /**
-     * @return bytes written, with the hash
-     * @throws IOException when the hash is missing or another
+     * Copies all chunks, including the checksum.
+     *
+     * @return the number of bytes written
+     * @throws IOException if the checksum is missing or does not match
      */
     static long copy(ResponseStream<SnapshotResponse> chunks, WritableByteChannel out)
             throws IOException {
@@ -30,7 +32,7 @@ final class SnapshotDownloader {
             byte[] blob = chunk.get().getBlob().toByteArray();
             write(out, blob);
             size += blob.length;
-            // The last 32 bytes seen so far may be the hash: they stay out of the digest.
+            // The last 32 bytes so far may be the checksum, so they are withheld from the digest.
             byte[] buffered = concat(tail, blob);
             int contentBytes = Math.max(0, buffered.length - HASH_BYTES);
             digest.update(buffered, 0, contentBytes);
@@ -39,9 +41,9 @@ final class SnapshotDownloader {
         }
         if (!MessageDigest.isEqual(digest.digest(), tail)) {
             throw new IOException(
-                    "the snapshot of "
+                    "SHA-256 checksum mismatch in the snapshot of "
                             + size
-                            + " bytes does not end with its SHA-256; take it again");
+                            + " bytes; save the snapshot again");
         }
         return size;
     }
@@ -64,7 +66,7 @@ final class SnapshotDownloader {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            // Every Java platform has it.
+            // SHA-256 is required on every Java platform.
             throw new AssertionError(e);
         }
     }

@@ -13,15 +13,16 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Changes of a range of keys, as they come. When the connection is lost the watch is made again at
- * another member, from the revision after the last one delivered, so that nothing is lost or comes
- * twice; an answer holds all of a revision's events or none of them.
+ * A watch on a key range. If the connection is lost, the watch resumes on another member at the
+ * revision after the last one delivered, so events are neither lost nor duplicated. The events of
+ * one revision are never split across responses.
  *
- * <p>Each watch has a stream of its own: one that is not read holds up the server's sending and
- * nobody else, with a bounded number of bytes on this side.
+ * <p>Each watch has its own gRPC stream. A watch that is not read buffers a bounded number of bytes
+ * and applies backpressure to the server, without affecting other watches.
  *
- * <p>{@link #next} by one thread; {@link #close} and {@link #requestProgress} by any. There is no
- * thread behind it: a lost connection is noticed, and the watch resumed, by {@code next}.
+ * <p>One thread at a time may call {@link #next}; any thread may call {@link #close} and {@link
+ * #requestProgress}. There is no background thread: {@code next} detects a lost connection and
+ * resumes the watch.
  *
  * <pre>
  *   (open) --created--> running --events, progress--> running
@@ -37,7 +38,7 @@ public final class Watch implements AutoCloseable {
     private final Client client;
     private final WatchCreateRequest request;
 
-    /** The revision to go on from; 0 until the server has told where "now" is. */
+    /** The revision to resume from; 0 until the server has reported its current revision. */
     private long nextRevision;
 
     private long watchId;
@@ -45,27 +46,28 @@ public final class Watch implements AutoCloseable {
     private boolean tokenRenewed;
     private boolean ended;
 
-    // Guarded by the monitor.
+    // Guarded by this.
     private BidiStream<WatchRequest, WatchResponse> stream;
     private boolean closed;
 
-    /** Opens the watch; when this returns the server knows it. */
+    /** Opens the watch and blocks until the server has confirmed it. */
     Watch(Client client, WatchCreateRequest request) {
         this.client = client;
         this.request = request;
         this.nextRevision = request.getStartRevision();
         while (!open()) {
-            // The token was renewed.
+            // Retries with a new auth token.
         }
     }
 
     /**
-     * Waits for the next answer with events, or with progress if it was asked for: no events, and a
-     * header whose revision says that everything up to it has been delivered.
+     * Blocks until the next response arrives. A response contains either events or, if requested, a
+     * progress notification: no events, and a header revision up to which all events have been
+     * delivered.
      *
-     * @return empty after {@link #close}
-     * @throws WatchCanceledException once, when the server has ended the watch
-     * @throws StatusRuntimeException when it cannot go on; CANCELLED after an interrupt
+     * @return the response, or empty after {@link #close}
+     * @throws WatchCanceledException once, if the server cancels the watch
+     * @throws StatusRuntimeException if the watch cannot be resumed; CANCELLED after an interrupt
      */
     public Optional<WatchResponse> next() {
         for (int failures = 0; !ended; ) {
@@ -92,7 +94,10 @@ public final class Watch implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Asks the server for a progress answer (WA-25); does nothing while reconnecting. */
+    /**
+     * Requests a progress notification from the server. Has no effect while the watch is
+     * reconnecting.
+     */
     public void requestProgress() {
         BidiStream<WatchRequest, WatchResponse> currentStream;
         synchronized (this) {
@@ -104,12 +109,15 @@ public final class Watch implements AutoCloseable {
                         .build());
     }
 
-    /** The revision the next event can have at least; 0 if not known yet. */
+    /** Returns the lowest revision that the next event can have, or 0 if it is not known yet. */
     public long nextRevision() {
         return nextRevision;
     }
 
-    /** Empty when there is nothing to tell the caller. */
+    /**
+     * Updates the resume revision and reassembles fragments. Returns empty if there is nothing to
+     * deliver yet.
+     */
     private Optional<WatchResponse> process(WatchResponse response) {
         if (response.getCanceled()) {
             ended = true;
@@ -121,7 +129,7 @@ public final class Watch implements AutoCloseable {
             return Optional.empty();
         }
         if (response.getEventsCount() == 0) {
-            // Every event up to this revision has been sent before (WA-26).
+            // A progress notification: all events up to this revision have been sent.
             nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
             return Optional.of(response);
         }
@@ -137,7 +145,8 @@ public final class Watch implements AutoCloseable {
             fragments = Optional.empty();
             complete = merged.clearFragment().build();
         }
-        // Not the header's revision: a catch-up batch may end before it.
+        // Uses the last event's revision, because a catch-up batch may end before the header's
+        // revision.
         nextRevision =
                 complete.getEvents(complete.getEventsCount() - 1).getKv().getModRevision() + 1;
         return Optional.of(complete);
@@ -163,7 +172,10 @@ public final class Watch implements AutoCloseable {
         }
     }
 
-    /** As etcd's client: only what may be cured by another connection is tried again. */
+    /**
+     * Rethrows the failure unless reconnecting may resolve it. The rules are those of etcd's
+     * client.
+     */
     private void requireTransient(StatusRuntimeException failure) {
         Status.Code code = failure.getStatus().getCode();
         boolean retryable = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
@@ -203,9 +215,9 @@ public final class Watch implements AutoCloseable {
     }
 
     /**
-     * Opens a stream and waits until the server has created the watch on it.
+     * Opens a stream and blocks until the server has created the watch on it.
      *
-     * @return false when the token was refused and another try has sense
+     * @return false if the auth token was rejected and the caller should retry
      */
     private boolean open() {
         var newStream = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO);
@@ -258,7 +270,7 @@ public final class Watch implements AutoCloseable {
         return closed;
     }
 
-    /** Ends the watch; a waiting {@link #next} returns empty. Harmless when repeated. */
+    /** Cancels the watch. A blocked {@link #next} returns empty. Idempotent. */
     @Override
     public void close() {
         BidiStream<WatchRequest, WatchResponse> currentStream;

@@ -3,8 +3,8 @@ package io.quorate.api.client;
 import io.quorate.api.proto.WatchResponse;
 
 /**
- * The server has ended a watch: its revision is compacted, the range is empty, or the user may not
- * read it.
+ * Thrown if the server cancels a watch because its revision has been compacted, its key range is
+ * empty, or the user lacks read permission.
  */
 public final class WatchCanceledException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -22,18 +22,21 @@ public final class WatchCanceledException extends RuntimeException {
         if (!response.getCancelReason().isEmpty()) {
             return response.getCancelReason();
         }
-        // The server leaves the reason out (WA-10); etcd's client has these words.
+        // The server sends no reason in these cases. The messages are those of etcd's client.
         return response.getCompactRevision() > 0
                 ? COMPACTED
                 : "etcdserver: mvcc: required revision is a future revision";
     }
 
-    /** The answer that ended it. */
+    /** Returns the response that canceled the watch. */
     public WatchResponse response() {
         return response;
     }
 
-    /** The oldest revision a watch may begin at; 0 when this is not about compaction (WA-11). */
+    /**
+     * Returns the oldest revision at which a watch can start, or 0 if the cause was not a
+     * compaction.
+     */
     public long compactRevision() {
         return response.getCompactRevision();
     }

@@ -30,7 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
-/** Calls, failover and retry against members on grpc-java's server. */
+/** Tests unary RPCs, failover and retries against fake members that run on grpc-java's server. */
 @Timeout(60)
 final class ClientTest {
     private final FakeCluster cluster = new FakeCluster();
@@ -53,7 +53,7 @@ final class ClientTest {
         return client;
     }
 
-    /** An endpoint at which nobody listens. */
+    /** Returns an endpoint on which no server is listening. */
     private static String unreachableEndpoint() throws IOException {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return "http://127.0.0.1:" + socket.getLocalPort();

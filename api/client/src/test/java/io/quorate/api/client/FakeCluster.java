@@ -48,20 +48,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * As much of a cluster as a client's tests need, on grpc-java's server: members that share one
- * history, and that can be told to misbehave.
+ * A minimal fake cluster on grpc-java's server. The members share one history and support fault
+ * injection.
  */
 public final class FakeCluster implements AutoCloseable {
     static final Metadata.Key<String> TOKEN =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Revision {@code i + 1} made these events; revision 1 is the empty store. */
+    /**
+     * Element {@code i} holds the events of revision {@code i + 1}. Revision 1 is the empty store.
+     */
     private final List<List<Event>> history = new ArrayList<>(List.of(List.of()));
 
     private final List<FakeWatch> watches = new ArrayList<>();
     private long compacted;
 
-    /** Seconds that a renewed lease is said to have. */
+    /** The TTL in keep-alive responses, in seconds. */
     volatile long ttl = 2;
 
     final Map<Long, AtomicInteger> renewals = new HashMap<>();
@@ -70,12 +72,12 @@ public final class FakeCluster implements AutoCloseable {
     final List<Metadata> metadata = new ArrayList<>();
     private final List<Server> servers = new ArrayList<>();
 
-    /** A member of its own port. */
+    /** A member that listens on its own port. */
     public final class FakeMember {
         final AtomicInteger puts = new AtomicInteger();
         final AtomicInteger ranges = new AtomicInteger();
 
-        /** What happens to a put instead of being done. */
+        /** If present, runs instead of the put. */
         volatile Optional<Consumer<StreamObserver<PutResponse>>> putFault = Optional.empty();
 
         volatile Optional<Status> rangeFault = Optional.empty();
@@ -112,13 +114,13 @@ public final class FakeCluster implements AutoCloseable {
         return new FakeMember(ephemeralPortBuilder());
     }
 
-    // ---- the history
+    // ---- History
 
     public synchronized long revision() {
         return history.size();
     }
 
-    /** Makes one revision that puts all these keys, and tells the watches. */
+    /** Puts all keys in one new revision and notifies the watches. */
     synchronized long put(String value, String... keys) {
         List<Event> events = new ArrayList<>();
         long revision = history.size() + 1L;
@@ -216,7 +218,7 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    // ---- the services
+    // ---- Services
 
     private final class KvService extends KVGrpc.KVImplBase {
         private final FakeMember member;
@@ -258,7 +260,7 @@ public final class FakeCluster implements AutoCloseable {
         @Override
         public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> out) {
             var call = (ServerCallStreamObserver<WatchResponse>) out;
-            // Without it grpc-java throws when the client is gone.
+            // Without a cancel handler, grpc-java throws once the client has disconnected.
             call.setOnCancelHandler(() -> {});
             return new RequestObserver<>() {
                 @Override
@@ -343,7 +345,7 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    /** Notes the metadata and asks for the token, if one is demanded. */
+    /** Records the request metadata and enforces the auth token, if one is required. */
     private final class AuthInterceptor implements ServerInterceptor {
         @Override
         public <Q, S> ServerCall.Listener<Q> interceptCall(
@@ -366,12 +368,12 @@ public final class FakeCluster implements AutoCloseable {
     private abstract static class RequestObserver<T> implements StreamObserver<T> {
         @Override
         public void onError(Throwable t) {
-            // The client has gone; the observer is found cancelled.
+            // The client has disconnected; the response observer reports the cancellation.
         }
 
         @Override
         public void onCompleted() {
-            // The answers go on.
+            // Responses continue after the client half-closes.
         }
     }
 

@@ -23,7 +23,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Leases of 2 s kept alive; the fake answers TTL 0 for those it does not know. */
+/**
+ * Tests lease keep-alive. The fake cluster reports a TTL of 2 s by default, and 0 for unknown
+ * leases.
+ */
 @Timeout(60)
 final class LeaseKeepAliveTest {
     private final FakeCluster cluster = new FakeCluster();
@@ -53,7 +56,7 @@ final class LeaseKeepAliveTest {
 
     @Test
     void renewalsResumeAfterConnectionReset() throws Exception {
-        // A new connection may take a slow machine a while.
+        // Reconnecting can take a while on a slow machine.
         cluster.ttl = 6;
         createLease(7);
         ResettingProxy proxy = closeLater(new ResettingProxy(cluster.start().port()));
@@ -75,12 +78,13 @@ final class LeaseKeepAliveTest {
     @Test
     void allLeasesShareOneStream() throws Exception {
         int leases = 1_000;
-        // So many may keep a slow machine for a while.
+        // Renewing this many leases can take a while on a slow machine.
         cluster.ttl = 12;
         for (int i = 1; i <= leases; i++) {
             createLease(i);
         }
-        // The first answers may take as long as connecting may, and a cold server is slow.
+        // The connect timeout also limits the wait for the first responses, and a cold server is
+        // slow.
         ClientConfig config =
                 ClientConfig.of(cluster.start().endpoint())
                         .withTimeouts(Duration.ofSeconds(40), Duration.ZERO);

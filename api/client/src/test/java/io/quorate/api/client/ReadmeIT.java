@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The example in this module's README, as a user would compile and run it. */
+/** Compiles and runs the example in this module's README. */
 @Timeout(120)
 final class ReadmeIT {
     @TempDir Path dir;
@@ -47,7 +47,7 @@ final class ReadmeIT {
         }
     }
 
-    /** All of it as a class path: the modules this test runs with, or its class path. */
+    /** Returns the module path and the class path of this test, joined as one class path. */
     private static String classPath() {
         return System.getProperty("jdk.module.path", "")
                 + File.pathSeparator
@@ -61,7 +61,7 @@ final class ReadmeIT {
         Path errors = dir.resolve(tool + ".err");
         Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
         String output = new String(process.getInputStream().readAllBytes());
-        assertTrue(process.waitFor(60, TimeUnit.SECONDS), tool + " hangs");
+        assertTrue(process.waitFor(60, TimeUnit.SECONDS), tool + " timed out");
         assertEquals(0, process.exitValue(), () -> output + read(errors));
         return output;
     }

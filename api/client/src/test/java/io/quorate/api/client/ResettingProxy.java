@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 
-/** A TCP relay in front of a member that cuts connections without a word. */
+/** A TCP proxy in front of a member that can reset connections abruptly. */
 final class ResettingProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final int targetPort;
@@ -21,8 +21,10 @@ final class ResettingProxy implements AutoCloseable {
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
     /**
-     * @param byteLimit how many bytes the next connection may carry to the client before it is
-     *     reset
+     * Starts a proxy to the given loopback port.
+     *
+     * @param byteLimit supplies, for each connection, the number of bytes to forward to the client
+     *     before resetting it
      */
     ResettingProxy(int targetPort, IntSupplier byteLimit) throws IOException {
         this.targetPort = targetPort;
@@ -82,7 +84,7 @@ final class ResettingProxy implements AutoCloseable {
                             }
                         }
                     } catch (IOException e) {
-                        // One side has gone; closing the other is all there is to do.
+                        // One side has disconnected; try-with-resources closes the other.
                     }
                 });
     }
@@ -92,13 +94,13 @@ final class ResettingProxy implements AutoCloseable {
         socket.close();
     }
 
-    /** Resets every connection: neither GOAWAY nor RST_STREAM nor FIN. */
+    /** Resets all connections with TCP RST, without GOAWAY, RST_STREAM or FIN. */
     void resetConnections() {
         for (Socket socket : sockets) {
             try {
                 reset(socket);
             } catch (IOException e) {
-                // It was closed already.
+                // Already closed.
             }
         }
         sockets.clear();

@@ -27,7 +27,10 @@ import java.security.MessageDigest;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Snapshots saved from a server that cuts them anywhere. Replay with -Dseed=N. */
+/**
+ * Tests saving snapshots from a server that sends chunks of random size. Replay with {@code
+ * -Dseed=N}.
+ */
 @Timeout(60)
 final class SnapshotDownloaderTest {
     private final long seed = Long.getLong("seed", System.nanoTime());

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/** Watches over connections that break. Replay with -Dseed=N. */
+/** Tests watches over unreliable connections. Replay with {@code -Dseed=N}. */
 @Timeout(60)
 final class WatchTest {
     private final long seed = Long.getLong("seed", System.nanoTime());
@@ -75,7 +75,10 @@ final class WatchTest {
         }
     }
 
-    /** One to three keys a revision; connections end after a few hundred or thousand bytes. */
+    /**
+     * Each revision has one to three keys, and connections are reset after a few hundred to a few
+     * thousand bytes.
+     */
     @ParameterizedTest
     @Tag("WA-21")
     @ValueSource(booleans = {false, true})
@@ -145,7 +148,7 @@ final class WatchTest {
             assertEquals(0, progress.getEventsCount());
             assertEquals(10, progress.getHeader().getRevision());
             assertEquals(11, watch.nextRevision());
-            // What is compacted meanwhile was before that: the watch goes on.
+            // The compaction covers only earlier revisions, so the watch resumes.
             cluster.compact(10);
             proxy.resetConnections();
             cluster.put("1", "a");

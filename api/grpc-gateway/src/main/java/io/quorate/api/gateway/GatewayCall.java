@@ -3,8 +3,10 @@ package io.quorate.api.gateway;
 import io.grpc.Status;
 import io.quorate.api.http.HttpRequestListener;
 
-/** A request that has become a call of a service. */
+/** An HTTP request that the gateway has mapped to a gRPC call. */
 interface GatewayCall extends HttpRequestListener {
-    /** Ends the call for a reason that is not the service's, if it has not ended. */
+    /**
+     * Cancels the call on behalf of the gateway or the client. Does nothing if the call has ended.
+     */
     void cancel(Status reason);
 }

@@ -5,16 +5,19 @@ import io.quorate.api.http.HttpRequest;
 
 import java.util.Base64;
 
-/** What services see of a request's header: tokens, and what was sent for them by name. */
+/**
+ * Converts HTTP request headers to gRPC metadata: the {@code Authorization} header, and all headers
+ * with the prefix {@code Grpc-Metadata-}.
+ */
 final class GatewayMetadata {
-    /** Of a header field that is meant for the service under the rest of its name (GW-12). */
+    /** Headers with this prefix are forwarded without it. */
     private static final String PREFIX = "grpc-metadata-";
 
     private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
 
     /**
-     * Tells services that a gateway calls. What stands in the certificate of the connection then
-     * names no user (SE-105).
+     * Marks a request as coming from the gateway. Services then do not derive the user from the
+     * connection's client certificate.
      */
     private static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
 
@@ -33,7 +36,7 @@ final class GatewayMetadata {
         return metadata;
     }
 
-    /** As Go's gateway, it passes over what gRPC could not send. */
+    /** Skips entries that are not valid gRPC metadata, as grpc-gateway does. */
     private static void put(Metadata metadata, String name, String value) {
         try {
             if (name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
@@ -44,7 +47,7 @@ final class GatewayMetadata {
                 metadata.put(key(name), value);
             }
         } catch (IllegalArgumentException e) {
-            // A name or a value that gRPC has not.
+            // Invalid metadata name or base64 value.
         }
     }
 

@@ -20,7 +20,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** A method of a service, and how its messages are read and written as JSON. Immutable. */
+/** A gRPC method together with the JSON codecs of its request and response. Immutable. */
 final class GatewayMethod<Q, A> {
     private static final byte[] EMPTY = {};
 
@@ -31,9 +31,12 @@ final class GatewayMethod<Q, A> {
     private final int maxRequestBytes;
 
     /**
-     * @param method as the service defines it; it may write its answers without message objects
-     * @param generated the same method as the protocol files define it
-     * @param maxRequestBytes the largest request, in its wire form
+     * Binds a method to its codecs.
+     *
+     * @param method the method as the service defines it, possibly with a custom response
+     *     marshaller that avoids message objects
+     * @param generated the same method as generated from the {@code .proto} file
+     * @param maxRequestBytes the maximum size of a serialized request
      */
     GatewayMethod(
             ServerMethodDefinition<Q, A> method,
@@ -46,7 +49,7 @@ final class GatewayMethod<Q, A> {
         this.maxRequestBytes = maxRequestBytes;
     }
 
-    /** The generated marshaller of a message knows its parser, which is that of the same type. */
+    /** The cast is safe because a generated marshaller's prototype has the marshalled type. */
     @SuppressWarnings("unchecked")
     private static <Q> Parser<? extends Q> parser(MethodDescriptor<Q, ?> method) {
         return (Parser<? extends Q>) prototype(method.getRequestMarshaller()).getParserForType();
@@ -72,16 +75,16 @@ final class GatewayMethod<Q, A> {
         return maxRequestBytes;
     }
 
-    /** A request without anything in it, which an empty body stands for (GW-06). */
+    /** Returns the default request, which an empty body represents. */
     Q emptyRequest() {
         return parse(EMPTY);
     }
 
     /**
-     * Reads the value that {@link JsonValueScanner#next} has found.
+     * Parses the value at which {@link JsonValueScanner#next} stopped.
      *
-     * @throws JsonException for one that is no such request
-     * @throws StatusException RESOURCE_EXHAUSTED for one that is too large
+     * @throws JsonException if it is not a valid request
+     * @throws StatusException RESOURCE_EXHAUSTED if it exceeds the size limit
      */
     Q parseRequest(JsonValueScanner value) throws JsonException, StatusException {
         byte[] serialized = requestCodec.parse(value);
@@ -95,11 +98,11 @@ final class GatewayMethod<Q, A> {
         try {
             return parser.parseFrom(serialized);
         } catch (InvalidProtocolBufferException e) {
-            throw new AssertionError("written as protobuf reads it", e);
+            throw new AssertionError("the JSON parser produced invalid protobuf", e);
         }
     }
 
-    /** In grpc-go's words (GS-04). */
+    /** Returns the error for an oversized message, with grpc-go's description. */
     static StatusException tooLarge(long bytes, int max) {
         return Status.RESOURCE_EXHAUSTED
                 .withDescription(
@@ -107,12 +110,12 @@ final class GatewayMethod<Q, A> {
                 .asException();
     }
 
-    /** The answer as JSON. */
+    /** Encodes a response as JSON. */
     byte[] json(A response) {
         return json(response, EMPTY, EMPTY);
     }
 
-    /** As above, with something before it and behind it. */
+    /** Encodes a response as JSON between a prefix and a suffix. */
     byte[] json(A response, byte[] prefix, byte[] suffix) {
         return responseCodec.write(serialize(response), prefix, suffix);
     }

@@ -10,7 +10,7 @@ import io.quorate.api.http.ResponseHead;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 
-/** Answers as etcd's gateway gives them. */
+/** Builds responses that match those of etcd's grpc-gateway. */
 final class GatewayResponses {
     private static final HeaderFields JSON = HeaderFields.of("Content-Type", "application/json");
     private static final HeaderFields TEXT =
@@ -20,7 +20,7 @@ final class GatewayResponses {
                     "X-Content-Type-Options",
                     "nosniff");
 
-    /** Of every answer that a service has given. */
+    /** The head of every successful response from a service. */
     static final ResponseHead OK =
             new ResponseHead(
                     200,
@@ -32,7 +32,7 @@ final class GatewayResponses {
 
     private GatewayResponses() {}
 
-    /** A refusal instead of an answer (GW-09). */
+    /** Sends an error response. */
     static void sendError(HttpResponseWriter responseWriter, Status status) {
         if (status.getCode() == Status.Code.UNAUTHENTICATED) {
             responseWriter.addHeaders(HeaderFields.of("WWW-Authenticate", message(status)));
@@ -42,7 +42,7 @@ final class GatewayResponses {
     }
 
     /**
-     * Refuses a call whose certificate names a user, because the gateway would not use it (GW-14).
+     * Rejects a request whose client certificate has a common name, which the gateway would ignore.
      */
     static void rejectCommonName(HttpResponseWriter responseWriter) {
         responseWriter.send(
@@ -52,14 +52,14 @@ final class GatewayResponses {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Refuses a websocket whose request is malformed, or of a version that nobody speaks now. */
+    /** Rejects a WebSocket handshake that is malformed or uses an unsupported version. */
     static void rejectWebSocket(HttpResponseWriter responseWriter) {
         responseWriter.addHeaders(HeaderFields.of("Sec-Websocket-Version", "13"));
         responseWriter.send(
                 new ResponseHead(400, TEXT), "Bad Request\n".getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Sends a client to the path that it meant; only what it gets it is shown as a page. */
+    /** Redirects to the canonical path. Only GET and HEAD requests get an HTML body. */
     static void redirect(String path, HttpRequest request, HttpResponseWriter responseWriter) {
         String query = request.query().isEmpty() ? "" : "?" + request.query();
         responseWriter.addHeaders(HeaderFields.of("Location", path + query));
@@ -81,7 +81,9 @@ final class GatewayResponses {
                 .replace("'", "&#39;");
     }
 
-    /** The path without empty, {@code .} and {@code ..} steps; a slash at its end stays. */
+    /**
+     * Removes empty, {@code .} and {@code ..} segments from a path, preserving a trailing slash.
+     */
     static String cleanPath(String path) {
         if (!path.contains("//") && !path.contains("/.")) {
             return path;
@@ -98,12 +100,12 @@ final class GatewayResponses {
         return path.endsWith("/") && !segments.isEmpty() ? cleaned + "/" : cleaned;
     }
 
-    /** Tells why a call has failed: instead of an answer, or after some. */
+    /** Returns the response head for a call that failed. */
     static ResponseHead errorHead(Status status) {
         return new ResponseHead(httpStatus(status.getCode()), JSON);
     }
 
-    /** The last line of a stream that has failed (GW-07). */
+    /** Returns the final line of a stream that failed. */
     static byte[] errorLine(Status status) {
         JsonWriter json = JsonWriter.plain().beginObject().name("error");
         write(status, json);
@@ -127,7 +129,7 @@ final class GatewayResponses {
         return status.getDescription() == null ? "" : status.getDescription();
     }
 
-    /** The HTTP status that stands for a code of gRPC (GW-10). */
+    /** Maps a gRPC status code to an HTTP status, as grpc-gateway does. */
     static int httpStatus(Status.Code code) {
         return switch (code) {
             case OK -> 200;

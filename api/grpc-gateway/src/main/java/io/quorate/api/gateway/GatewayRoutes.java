@@ -15,22 +15,22 @@ import io.quorate.api.proto.lock.LockGrpc;
 import java.util.Map;
 
 /**
- * Which call stands behind which path. etcd's protocol files say it in options that ours have not;
- * RangeStream has no path there (GW-22).
+ * Maps gateway paths to gRPC methods. etcd declares this mapping with options in its {@code .proto}
+ * files, which ours omit. RangeStream has no path in etcd.
  */
 final class GatewayRoutes {
-    /** By what follows the prefix {@code /v3}. */
+    /** Keyed by the path after {@code /v3}. */
     static final Map<String, MethodDescriptor<?, ?>> METHODS =
             Map.ofEntries(
-                    // KV (GW-15)
+                    // KV
                     entry("/kv/range", KVGrpc.getRangeMethod()),
                     entry("/kv/put", KVGrpc.getPutMethod()),
                     entry("/kv/deleterange", KVGrpc.getDeleteRangeMethod()),
                     entry("/kv/txn", KVGrpc.getTxnMethod()),
                     entry("/kv/compaction", KVGrpc.getCompactMethod()),
-                    // Watch (GW-16)
+                    // Watch
                     entry("/watch", WatchGrpc.getWatchMethod()),
-                    // Lease, three of the calls also where they were before 3.3 (GW-17)
+                    // Lease, including the three paths used before etcd 3.3
                     entry("/lease/grant", LeaseGrpc.getLeaseGrantMethod()),
                     entry("/lease/revoke", LeaseGrpc.getLeaseRevokeMethod()),
                     entry("/kv/lease/revoke", LeaseGrpc.getLeaseRevokeMethod()),
@@ -39,13 +39,13 @@ final class GatewayRoutes {
                     entry("/kv/lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod()),
                     entry("/lease/leases", LeaseGrpc.getLeaseLeasesMethod()),
                     entry("/kv/lease/leases", LeaseGrpc.getLeaseLeasesMethod()),
-                    // Cluster (GW-18)
+                    // Cluster
                     entry("/cluster/member/add", ClusterGrpc.getMemberAddMethod()),
                     entry("/cluster/member/remove", ClusterGrpc.getMemberRemoveMethod()),
                     entry("/cluster/member/update", ClusterGrpc.getMemberUpdateMethod()),
                     entry("/cluster/member/list", ClusterGrpc.getMemberListMethod()),
                     entry("/cluster/member/promote", ClusterGrpc.getMemberPromoteMethod()),
-                    // Maintenance (GW-19)
+                    // Maintenance
                     entry("/maintenance/alarm", MaintenanceGrpc.getAlarmMethod()),
                     entry("/maintenance/status", MaintenanceGrpc.getStatusMethod()),
                     entry("/maintenance/defragment", MaintenanceGrpc.getDefragmentMethod()),
@@ -56,7 +56,7 @@ final class GatewayRoutes {
                             "/maintenance/transfer-leadership",
                             MaintenanceGrpc.getMoveLeaderMethod()),
                     entry("/maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod()),
-                    // Auth (GW-20)
+                    // Auth
                     entry("/auth/enable", AuthGrpc.getAuthEnableMethod()),
                     entry("/auth/disable", AuthGrpc.getAuthDisableMethod()),
                     entry("/auth/status", AuthGrpc.getAuthStatusMethod()),
@@ -74,7 +74,7 @@ final class GatewayRoutes {
                     entry("/auth/role/delete", AuthGrpc.getRoleDeleteMethod()),
                     entry("/auth/role/grant", AuthGrpc.getRoleGrantPermissionMethod()),
                     entry("/auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod()),
-                    // Lock and Election (GW-21)
+                    // Lock and Election
                     entry("/lock/lock", LockGrpc.getLockMethod()),
                     entry("/lock/unlock", LockGrpc.getUnlockMethod()),
                     entry("/election/campaign", ElectionGrpc.getCampaignMethod()),

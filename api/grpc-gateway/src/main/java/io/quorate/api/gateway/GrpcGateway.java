@@ -13,6 +13,8 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,18 +30,18 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
 /**
- * The JSON form of gRPC services, by the paths and with the answers of etcd's gateway: {@code POST
- * /v3/kv/put}. Services are called in the process, with their interceptors, so a call is open by
- * JSON exactly when it is open by gRPC. Thread-safe.
+ * Serves gRPC services as JSON over HTTP, with the paths and responses of etcd's grpc-gateway, such
+ * as {@code POST /v3/kv/put}. Services are invoked in-process with their interceptors, so the same
+ * access rules apply to JSON and gRPC requests. Thread-safe.
  */
 public final class GrpcGateway implements HttpHandler {
     private static final String ROOT = "/v3";
     private static final String PREFIX = "/v3/";
 
-    /** What {@code /v3} was called in etcd 3.3, and is still (GW-02). */
+    /** The prefix used by etcd 3.3, which is still accepted. */
     private static final String BETA_PREFIX = "/v3beta/";
 
-    /** They are answered when others have gone, which may take days. */
+    /** Methods that block until another client releases a lock or resigns, which may take days. */
     private static final Set<String> BLOCKING_METHODS =
             Set.of(
                     LockGrpc.getLockMethod().getFullMethodName(),
@@ -48,7 +50,7 @@ public final class GrpcGateway implements HttpHandler {
     private static final Status DEADLINE_EXCEEDED =
             Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
-    /** By what follows {@code /v3} in the path. */
+    /** Keyed by the path after {@code /v3}. */
     private final Map<String, GatewayMethod<?, ?>> methodsByPath = new HashMap<>();
 
     private final Predicate<HttpRequest> hasIgnoredCommonName;
@@ -56,10 +58,14 @@ public final class GrpcGateway implements HttpHandler {
     private final ScheduledExecutorService timer = createTimer();
 
     /**
-     * @param services with their interceptors applied; those that have no paths are passed over
-     * @param maxRequestBytes the largest request, as gRPC counts it
-     * @param hasIgnoredCommonName whether the certificate of a request's client names a user whom
-     *     the call would not be made for; such a request is refused (GW-14)
+     * Creates a gateway.
+     *
+     * @param services the services, with their interceptors applied; methods without a gateway path
+     *     are ignored
+     * @param maxRequestBytes the maximum size of a serialized request message
+     * @param hasIgnoredCommonName tests whether the request's client certificate has a common name
+     *     that would identify a user over gRPC. Such requests are rejected, because the gateway
+     *     would ignore that identity
      */
     public GrpcGateway(
             Collection<ServerServiceDefinition> services,
@@ -82,7 +88,9 @@ public final class GrpcGateway implements HttpHandler {
         });
     }
 
-    /** Its thread is there only while a call has a deadline, so nobody has to end it. */
+    /**
+     * The timer's thread exists only while a deadline is pending, so the timer needs no shutdown.
+     */
     private static ScheduledExecutorService createTimer() {
         var timer =
                 new ScheduledThreadPoolExecutor(
@@ -93,7 +101,7 @@ public final class GrpcGateway implements HttpHandler {
         return timer;
     }
 
-    /** The paths of the API, and gRPC's full name of the call behind each. */
+    /** Returns the full gRPC method name for each gateway path. */
     public static Map<String, String> paths() {
         Map<String, String> paths = new TreeMap<>();
         GatewayRoutes.METHODS.forEach(
@@ -129,10 +137,12 @@ public final class GrpcGateway implements HttpHandler {
     }
 
     /**
-     * @param gatewayMethod null for none, which is told over the websocket
+     * Upgrades the connection to a WebSocket.
+     *
+     * @param gatewayMethod null for an unknown path, which is reported over the WebSocket
      */
     private HttpRequestListener openWebSocket(
-            GatewayMethod<?, ?> gatewayMethod,
+            @Nullable GatewayMethod<?, ?> gatewayMethod,
             HttpRequest request,
             HttpResponseWriter responseWriter) {
         if (!WebSocketHandshake.isValid(request)) {
@@ -149,7 +159,7 @@ public final class GrpcGateway implements HttpHandler {
     }
 
     private HttpRequestListener startCall(
-            GatewayMethod<?, ?> gatewayMethod,
+            @Nullable GatewayMethod<?, ?> gatewayMethod,
             HttpRequest request,
             HttpResponseWriter responseWriter) {
         if (gatewayMethod == null) {

@@ -5,7 +5,7 @@ import io.grpc.StatusRuntimeException;
 
 import java.lang.System.Logger.Level;
 
-/** What a client is told when a service throws: nothing of its inside. */
+/** Converts an exception thrown by a service into a status that reveals no internal details. */
 final class HandlerErrors {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.gateway");
 

@@ -2,5 +2,5 @@ package io.quorate.api.gateway;
 
 import io.grpc.ServerCall;
 
-/** Stands for the service's until that has taken the call. */
+/** A placeholder for the service's listener until the call has started. */
 final class NoopListener<Q> extends ServerCall.Listener<Q> {}

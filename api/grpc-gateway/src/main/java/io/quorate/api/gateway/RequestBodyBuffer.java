@@ -3,27 +3,32 @@ package io.quorate.api.gateway;
 import io.grpc.StatusException;
 import io.quorate.api.json.JsonValueScanner;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 
-/** The body of a request that holds one message. Not thread-safe. */
+/** Buffers a request body that contains a single message. Not thread-safe. */
 final class RequestBodyBuffer {
-    /** How much larger a text may be than its message: base64, names, white space. */
+    /**
+     * How much larger the JSON may be than the protobuf message, to allow for base64, field names
+     * and whitespace.
+     */
     private static final int JSON_OVERHEAD_FACTOR = 2;
 
     private static final int INITIAL_CAPACITY = 512;
 
     private final int maxMessageBytes;
-    private byte[] buffer = {};
+    private byte @Nullable [] buffer = {};
     private int length;
 
-    /** Also what was not kept because it is too much. */
+    /** Includes bytes that were discarded because the limit was exceeded. */
     private long receivedBytes;
 
     RequestBodyBuffer(int maxMessageBytes) {
         this.maxMessageBytes = maxMessageBytes;
     }
 
-    /** The longest text that is kept for a message of at most so many bytes. */
+    /** Returns the maximum JSON size that is buffered for the given message size limit. */
     static long maxJsonBytes(int maxMessageBytes) {
         return JSON_OVERHEAD_FACTOR * (long) maxMessageBytes;
     }
@@ -43,9 +48,9 @@ final class RequestBodyBuffer {
     }
 
     /**
-     * What is in it.
+     * Returns a scanner over the body.
      *
-     * @throws StatusException RESOURCE_EXHAUSTED when that was too much to keep
+     * @throws StatusException RESOURCE_EXHAUSTED if the body exceeded the limit
      */
     JsonValueScanner values() throws StatusException {
         if (buffer == null) {

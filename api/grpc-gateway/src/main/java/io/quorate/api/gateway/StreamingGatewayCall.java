@@ -17,19 +17,20 @@ import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 
 /**
- * A call that is answered line by line, as its service speaks (GW-07). Requests are read while
- * answers go out: each JSON value of the body is one, there with its last byte (GW-16).
+ * A streaming call whose responses are sent as newline-delimited JSON. The call is full duplex:
+ * each JSON value in the request body is one request message, delivered as soon as its last byte
+ * arrives.
  *
- * <p>The service's callbacks run one after another, on a thread that is there only while there is
- * something to tell. What happens is noted by the thread that learns it, and told in this order:
+ * <p>The service's callbacks run serially, on an executor thread that exists only while events are
+ * pending. The thread that observes an event records it, and events are delivered in this order:
  *
  * <pre>
- *   start -> ready | message | halfClose -> ... -> complete     the service has closed the call
- *                                               -> cancel       the client has gone, or broke the rules
+ *   start -> ready | message | halfClose -> ... -> complete   closed by the service
+ *                                               -> cancel     disconnect or invalid request
  * </pre>
  */
 final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCall {
-    /** Requests that wait for the service, above which no more are read. */
+    /** The number of undelivered requests at which reading the body blocks. */
     private static final int MAX_QUEUED_REQUESTS = 64;
 
     private static final byte[] RESULT_PREFIX = "{\"result\":".getBytes(StandardCharsets.UTF_8);
@@ -51,16 +52,13 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     private final Executor executor;
     private final Context.CancellableContext context;
 
-    /** Touched by the thread that brings the body. */
+    /** Confined to the thread that delivers the request body. */
     private final JsonValueScanner scanner = new JsonValueScanner();
 
-    // Touched by run() only.
+    // Confined to the callback thread.
     private ServerCall.Listener<Q> listener = new NoopListener<>();
 
-    /**
-     * Held while something is sent: the service and the thread that cancels the call may both
-     * speak.
-     */
+    /** Serializes writes, because both the service and a cancelling thread may write. */
     private final Object sendLock = new Object();
 
     /** Guarded by {@link #sendLock}. */
@@ -76,7 +74,8 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     private boolean requestEnded;
     private boolean halfClosed;
     private boolean closed;
-    // Closed on the handler's behalf. Its other threads cannot know that, and may still respond.
+    // Set if the call was closed on the handler's behalf. The handler's other threads cannot know
+    // this and may still respond.
     private boolean aborted;
     private boolean cancelled;
     private boolean terminated;
@@ -94,13 +93,13 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         this.executor = executor;
     }
 
-    /** The service hears of the call before the first request has come. */
+    /** Starts the call on the service without waiting for the first request. */
     StreamingGatewayCall<Q, A> start() {
         scheduleCallbacks();
         return this;
     }
 
-    // ---- the client's side
+    // ---- HTTP request events
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
@@ -130,7 +129,10 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         scheduleCallbacks();
     }
 
-    /** What follows the only request of a method counts for nothing. */
+    /**
+     * Returns false once the call has ended, or after the first request of a method that takes only
+     * one.
+     */
     private synchronized boolean acceptsRequests() {
         boolean enough = requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
         return !enough && !closed && !cancelled;
@@ -149,7 +151,8 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     }
 
     /**
-     * The only request of a call is refused as in unary calls; of a stream, it is the last word.
+     * Rejects an invalid request: like a unary call if the method takes one request, otherwise with
+     * a final error line.
      */
     private void reject(Status status, String reason) {
         if (!gatewayMethod.type().clientSendsOneMessage()) {
@@ -159,7 +162,10 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         }
     }
 
-    /** Hands a request over; waits, and the client with it, while the service has enough. */
+    /**
+     * Queues a request for the service. Blocks while the queue is full, which applies backpressure
+     * to the client.
+     */
     private void offer(Q message) {
         synchronized (this) {
             while (requests.size() >= MAX_QUEUED_REQUESTS && !closed && !cancelled) {
@@ -196,7 +202,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         }
     }
 
-    /** The service hears that it is over; false when it was already. */
+    /** Cancels the call and notifies the service. Returns false if the call had already ended. */
     private boolean tryCancel(Status reason) {
         synchronized (this) {
             if (closed || cancelled) {
@@ -205,13 +211,13 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
             cancelled = true;
             notifyAll();
         }
-        // Before its callback: a service that blocks looks at its Context.
+        // Cancels the Context first, because a blocked handler cannot receive the callback.
         context.cancel(reason.asRuntimeException());
         scheduleCallbacks();
         return true;
     }
 
-    // ---- the callbacks
+    // ---- Listener callbacks
 
     private void scheduleCallbacks() {
         synchronized (this) {
@@ -276,7 +282,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
                                 .method()
                                 .getServerCallHandler()
                                 .startCall(this, GatewayMetadata.of(request));
-                // io.grpc: so that a service may begin to send.
+                // As in grpc-java, onReady follows the start so that the service can begin sending.
                 synchronized (this) {
                     ready = true;
                 }
@@ -310,7 +316,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         return closed || cancelled;
     }
 
-    // ---- the service's side
+    // ---- io.grpc.ServerCall
 
     @Override
     public void request(int messages) {
@@ -322,7 +328,8 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // The head leaves with the first answer, because a failure before it has another.
+        // The head is sent with the first response, because an earlier failure changes the HTTP
+        // status.
     }
 
     @Override
@@ -348,7 +355,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         synchronized (this) {
             if (closed) {
                 if (aborted) return;
-                throw new IllegalStateException("the call is closed already");
+                throw new IllegalStateException("call already closed");
             }
             closed = true;
             notifyAll();

@@ -12,11 +12,13 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.json.JsonException;
 import io.quorate.api.json.JsonValueScanner;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.Executor;
 
 /**
- * A call of a method with one request and one answer. The service runs in the thread that brings
- * the end of the request, and its answer leaves from there: nothing is handed over.
+ * A unary call. The service normally runs on the thread that delivers the end of the request, which
+ * also sends the response, so there is no thread handoff.
  */
 final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCall {
     private final GatewayMethod<Q, A> gatewayMethod;
@@ -26,15 +28,17 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
     private final Context.CancellableContext context;
     private final RequestBodyBuffer body;
 
-    // Guarded by this. The answer and the status are null until the service gives them.
-    private A response;
-    private Status status;
+    // Guarded by this. The response and the status are null until the service provides them.
+    private @Nullable A response;
+    private @Nullable Status status;
     private boolean ended;
     private boolean cancelled;
 
     /**
-     * @param executor what the service runs on instead, where it may wait for long: the thread that
-     *     reads is then free to see that the client goes
+     * Creates a call.
+     *
+     * @param executor runs the service. Methods that may block for a long time need a separate
+     *     thread, so that the reader thread can detect a client disconnect
      */
     UnaryGatewayCall(
             GatewayMethod<Q, A> gatewayMethod,
@@ -50,7 +54,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
         this.body = new RequestBodyBuffer(gatewayMethod.maxRequestBytes());
     }
 
-    // ---- the client's side
+    // ---- HTTP request events
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
@@ -78,7 +82,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
 
     @Override
     public void onWritable() {
-        // One answer is never too much.
+        // A single response needs no flow control.
     }
 
     @Override
@@ -86,7 +90,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
         cancel(Status.CANCELLED);
     }
 
-    /** Nobody waits for the service any more; a client that is there is told why. */
+    /** Cancels the call and, unless the client has disconnected, sends an error response. */
     @Override
     public void cancel(Status reason) {
         synchronized (this) {
@@ -102,7 +106,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
         }
     }
 
-    // ---- the service's side
+    // ---- Service invocation and io.grpc.ServerCall
 
     private void invoke(Q message) {
         ServerCall.Listener<Q> listener = new NoopListener<>();
@@ -132,7 +136,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
         return status != null;
     }
 
-    /** False when the call was cancelled before the service had closed it. */
+    /** Blocks until the service closes the call. Returns false if the call was cancelled first. */
     private synchronized boolean awaitClose() {
         while (status == null && !cancelled) {
             try {
@@ -160,12 +164,12 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
 
     @Override
     public void request(int messages) {
-        // The one there is comes anyway.
+        // The only request is delivered regardless of demand.
     }
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // What a service says beside its answer has no place in JSON.
+        // Response metadata is not forwarded.
     }
 
     @Override
@@ -173,7 +177,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
         response = message;
     }
 
-    /** The first status counts: a service that closes and then throws has closed. */
+    /** Records the first status only, so an exception thrown after closing is ignored. */
     @Override
     public synchronized void close(Status closeStatus, Metadata trailers) {
         if (status == null) {

@@ -9,18 +9,19 @@ import io.quorate.api.http.ResponseHead;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A call over a websocket, as browsers make it (GW-13): each message is a part of the request's
- * body, each line of the answer is a message. {@link WebSocketHandshake} is how it begins.
+ * A gateway call over a WebSocket, as used by browsers. Each inbound message is part of the request
+ * body, and each line of the response is one outbound message. {@link WebSocketHandshake}
+ * implements the opening handshake.
  */
 final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.Listener {
-    /** RFC 6455 §7.4.1. */
+    /** A close status code (RFC 6455 §7.4.1). */
     private static final int NORMAL_CLOSURE = 1000;
 
     private static final int PROTOCOL_ERROR = 1002;
     private static final int FIN = 0x80;
     private static final byte[] LINE_END = {'\n'};
 
-    /** Makes the call behind the websocket. */
+    /** Starts the gateway call that the WebSocket carries. */
     @FunctionalInterface
     interface CallFactory {
         HttpRequestListener open(HttpRequest request, HttpResponseWriter responseWriter);
@@ -30,7 +31,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
     private final WebSocketFrameReader frameReader = new WebSocketFrameReader(this);
     private final HttpRequestListener call;
 
-    /** Whether the call takes more than one message. */
+    /** Whether the method takes a stream of requests. */
     private final boolean clientStreaming;
 
     private boolean requestEnded;
@@ -38,12 +39,14 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
     /** Set by an invalid frame; later bytes are ignored (RFC 6455 §7.1.7). */
     private boolean failed;
 
-    /** Guarded by this, as is what is sent. */
+    /** Guarded by this, which also serializes writes. */
     private boolean closed;
 
     /**
-     * @param request that asks for the websocket, and is well-formed
-     * @param clientStreaming whether the call takes more than one message
+     * Completes the handshake and starts the call.
+     *
+     * @param request a valid WebSocket upgrade request
+     * @param clientStreaming whether the method takes a stream of requests
      */
     WebSocketCall(
             HttpRequest request,
@@ -57,7 +60,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         this.call = callFactory.open(WebSocketHandshake.toRpcRequest(request), new MessageWriter());
     }
 
-    // ---- what the client sends
+    // ---- Inbound
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
@@ -78,7 +81,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         }
     }
 
-    /** The only request of a call is complete with its message. */
+    /** Ends the request after the first message, unless the method is client-streaming. */
     @Override
     public void onMessageEnd() {
         if (requestEnded) {
@@ -101,7 +104,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         }
     }
 
-    /** A websocket has no end but that of its connection. */
+    /** Cancels the call, because the input of a WebSocket ends only when its connection closes. */
     @Override
     public void onRequestEnd() {
         onCancel();
@@ -117,7 +120,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         call.onCancel();
     }
 
-    // ---- what is sent to it
+    // ---- Outbound
 
     private synchronized void send(int opcode, byte[] payload, int length) {
         if (!closed) {
@@ -138,7 +141,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         }
     }
 
-    /** A whole frame; servers do not mask. */
+    /** Encodes an unfragmented frame. Server frames are not masked. */
     static byte[] encodeFrame(int opcode, byte[] payload, int length) {
         int lengthBytes = length < 126 ? 0 : length < 1 << 16 ? Short.BYTES : Long.BYTES;
         byte[] frame = new byte[2 + lengthBytes + length];
@@ -151,11 +154,14 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         return frame;
     }
 
-    /** The call's answer. Its status and header have no place in a websocket, as with etcd. */
+    /**
+     * Sends the call's response as text messages. As in etcd, the HTTP status and headers are
+     * dropped.
+     */
     private final class MessageWriter implements HttpResponseWriter {
         @Override
         public void addHeaders(HeaderFields fields) {
-            // See above.
+            // Headers are dropped.
         }
 
         @Override
@@ -166,10 +172,10 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
         @Override
         public void begin(ResponseHead head) {
-            // See above.
+            // The status and headers are dropped.
         }
 
-        /** Calls write whole lines; the only one of a short answer has no end. */
+        /** Sends one line without its terminator. A unary response has no terminator. */
         @Override
         public void write(byte[] line) {
             boolean hasNewline = line.length > 0 && line[line.length - 1] == '\n';

@@ -3,8 +3,8 @@ package io.quorate.api.gateway;
 import java.util.Arrays;
 
 /**
- * Reads the frames of a websocket's client (RFC 6455 §5), which come in pieces of any size. What a
- * message brings is passed on as it comes and not kept. Not thread-safe.
+ * An incremental parser for WebSocket frames from a client (RFC 6455 §5). Input may be split at any
+ * byte. Message payloads are forwarded as they arrive and are not buffered. Not thread-safe.
  */
 final class WebSocketFrameReader {
     static final int CONTINUATION = 0;
@@ -18,35 +18,36 @@ final class WebSocketFrameReader {
     private static final int RESERVED = 0x70;
     private static final int MASKED = 0x80;
 
-    /** Of frames that are no part of a message. */
     private static final int MAX_CONTROL_PAYLOAD_BYTES = 125;
 
     private static final int MASK_BYTES = 4;
 
-    /** What is told of the frames, in their order. */
+    /** Receives parsed frames, in order. */
     interface Listener {
-        /** More of a message. */
+        /** Handles the next unmasked bytes of a message. */
         void onMessageData(byte[] bytes);
 
         void onMessageEnd();
 
-        /** A ping, a pong or the client's last word. */
+        /** Handles a Ping, Pong or Close frame. */
         void onControlFrame(int opcode, byte[] payload);
     }
 
     private final Listener listener;
 
-    /** Of the frame at the position: two bytes, the rest of the length, the mask. */
+    /**
+     * The header of the current frame: two fixed bytes, the extended length and the masking key.
+     */
     private final byte[] header = new byte[2 + Long.BYTES + MASK_BYTES];
 
     private int headerBytes;
     private boolean inFrame;
     private boolean inMessage;
 
-    /** Of the payload. */
+    /** The payload bytes of the current frame that have not been read yet. */
     private long remaining;
 
-    /** Where the next byte of the mask stands in the head. */
+    /** The index in the header of the next byte of the masking key. */
     private int maskIndex;
 
     private byte[] controlPayload = {};
@@ -56,15 +57,15 @@ final class WebSocketFrameReader {
     }
 
     /**
-     * Takes the next bytes.
+     * Parses the next bytes.
      *
-     * @throws InvalidFrameException for what a client may not send; nothing may follow it
+     * @throws InvalidFrameException on a protocol violation; the reader must not be used afterwards
      */
     void read(byte[] bytes, int offset, int length) throws InvalidFrameException {
         int end = offset + length;
         for (int position = offset; position < end; ) {
             if (inFrame) {
-                // Not zero: an empty frame ends with its head.
+                // The count is never zero, because an empty frame ends with its header.
                 int count = (int) Math.min(remaining, end - position);
                 readPayload(bytes, position, count);
                 position += count;
@@ -90,12 +91,12 @@ final class WebSocketFrameReader {
 
     private int headerLength() throws InvalidFrameException {
         if ((header[1] & MASKED) == 0) {
-            throw new InvalidFrameException("frames of clients are masked");
+            throw new InvalidFrameException("client frames must be masked");
         }
         return 2 + extendedLengthBytes() + MASK_BYTES;
     }
 
-    /** Of the length, behind the first two bytes. */
+    /** Returns the size of the extended payload length, which follows the first two bytes. */
     private int extendedLengthBytes() {
         return switch (header[1] & 0x7f) {
             case 126 -> Short.BYTES;
@@ -113,23 +114,23 @@ final class WebSocketFrameReader {
             }
         }
         if ((header[0] & RESERVED) != 0 || remaining < 0) {
-            throw new InvalidFrameException("no extension was agreed on");
+            throw new InvalidFrameException("reserved bits must be zero");
         }
         boolean fin = (header[0] & FIN) != 0;
         switch (opcode()) {
             case CONTINUATION, TEXT, BINARY -> {
                 if (inMessage != (opcode() == CONTINUATION)) {
-                    throw new InvalidFrameException("a message within another");
+                    throw new InvalidFrameException("invalid sequence of message fragments");
                 }
                 inMessage = !fin;
             }
             case CLOSE, PING, PONG -> {
                 if (!fin || remaining > MAX_CONTROL_PAYLOAD_BYTES) {
-                    throw new InvalidFrameException("a control frame is short and whole");
+                    throw new InvalidFrameException("control frame is fragmented or too long");
                 }
                 controlPayload = new byte[0];
             }
-            default -> throw new InvalidFrameException("no frame is called " + opcode());
+            default -> throw new InvalidFrameException("unknown opcode " + opcode());
         }
         maskIndex = headerBytes - MASK_BYTES;
         headerBytes = 0;
@@ -164,12 +165,12 @@ final class WebSocketFrameReader {
         }
     }
 
-    /** A frame that a client may not send. */
+    /** Thrown if a client frame violates RFC 6455. */
     static final class InvalidFrameException extends Exception {
         private static final long serialVersionUID = 1;
 
         InvalidFrameException(String message) {
-            // Clients provoke it: no stack trace.
+            // No stack trace, because clients can trigger this at will.
             super(message, null, false, false);
         }
     }

@@ -13,11 +13,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * How a websocket begins (RFC 6455 §4), and which call it is. Browsers cannot set header fields for
- * it, so a token comes as the subprotocol {@code Bearer, TOKEN}, or in the cookie {@code token}.
+ * The WebSocket opening handshake (RFC 6455 §4). Browsers cannot set request headers on a
+ * WebSocket, so the auth token is passed either as the subprotocol list {@code Bearer, TOKEN} or in
+ * the cookie {@code token}.
  */
 final class WebSocketHandshake {
-    /** By the RFC: with it the answer shows that the server knows websockets. */
+    /** The fixed GUID from which {@code Sec-WebSocket-Accept} is computed. */
     private static final String ACCEPT_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
     private static final String VERSION = "13";
@@ -27,20 +28,20 @@ final class WebSocketHandshake {
 
     private WebSocketHandshake() {}
 
-    /** Whether a request wants to go on as a websocket. */
+    /** Returns whether a request asks for an upgrade to WebSocket. */
     static boolean isUpgradeRequest(HttpRequest request) {
         return request.header("upgrade").toLowerCase(Locale.ROOT).contains("websocket")
                 && request.header("connection").toLowerCase(Locale.ROOT).contains("upgrade");
     }
 
-    /** Whether it may; if not, it is answered with the version that is spoken here. */
+    /** Returns whether an upgrade request is valid and uses the supported version. */
     static boolean isValid(HttpRequest request) {
         return request.method().equals("GET")
                 && request.header("sec-websocket-version").equals(VERSION)
                 && !request.header("sec-websocket-key").isEmpty();
     }
 
-    /** Of the answer that begins the websocket. */
+    /** Returns the headers of the 101 response. */
     static HeaderFields responseHeaders(HttpRequest request) {
         String key = request.header("sec-websocket-key") + ACCEPT_GUID;
         List<String> fields =
@@ -63,11 +64,11 @@ final class WebSocketHandshake {
             return MessageDigest.getInstance("SHA-1")
                     .digest(text.getBytes(StandardCharsets.US_ASCII));
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has it", e);
+            throw new AssertionError("SHA-1 is required on every Java platform", e);
         }
     }
 
-    /** The call that is made over it, with the token as its only header field. */
+    /** Returns the equivalent POST request, with the auth token as its only header. */
     static HttpRequest toRpcRequest(HttpRequest request) {
         List<String> fields =
                 token(request).map(token -> List.of("authorization", token)).orElse(List.of());
@@ -75,7 +76,10 @@ final class WebSocketHandshake {
         return new HttpRequest("POST", request.path() + query, fields, request.attributes());
     }
 
-    /** Empty text for a subprotocol that has none: it names nobody, and is refused as that. */
+    /**
+     * Extracts the auth token. A subprotocol list without a token yields an empty string, which is
+     * later rejected as invalid.
+     */
     private static Optional<String> token(HttpRequest request) {
         for (String cookie : request.header("cookie").split(";")) {
             if (cookie.strip().startsWith(COOKIE_PREFIX)) {

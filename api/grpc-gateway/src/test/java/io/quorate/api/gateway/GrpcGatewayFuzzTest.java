@@ -24,7 +24,7 @@ class GrpcGatewayFuzzTest {
     private static final HttpRequest UPGRADE =
             new HttpRequest("GET", "/v3/watch", List.of(), Attributes.EMPTY);
 
-    /** Only Watch is implemented; the other methods parse their request and then fail. */
+    /** Only Watch is implemented. The other methods parse their request and then fail. */
     private final GrpcGateway gateway =
             new GrpcGateway(
                     List.of(
@@ -34,7 +34,10 @@ class GrpcGatewayFuzzTest {
                     1000,
                     request -> false);
 
-    /** A client's frames. What the call receives must not depend on how reads split them. */
+    /**
+     * The input is a sequence of client frames. What the call receives must not depend on how reads
+     * split it.
+     */
     @FuzzTarget
     void webSocket(byte[] input) {
         assertEquals(receive(input, input.length), receive(input, 1 + input.length % 7));
@@ -95,8 +98,8 @@ class GrpcGatewayFuzzTest {
     }
 
     /**
-     * A path, lines of {@code name:value}, an empty line and the body. Each request must get a
-     * complete response, and never the one for an unexpected exception.
+     * The input is a path, {@code name:value} header lines, an empty line and the body. Each
+     * request must get a complete response, and never the one for an unexpected exception.
      */
     @FuzzTarget
     void request(byte[] input) throws InterruptedException {

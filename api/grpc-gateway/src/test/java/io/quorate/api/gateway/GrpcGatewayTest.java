@@ -57,7 +57,9 @@ import java.util.concurrent.CountDownLatch;
 final class GrpcGatewayTest {
     private static final int MAX_REQUEST_BYTES = 1000;
 
-    /** A put is answered with what it brought, a range with the token of its caller. */
+    /**
+     * Put returns a fixed revision. Range returns the length of the caller's token as its count.
+     */
     private static final class FakeKvService extends KVGrpc.KVImplBase {
         static final Context.Key<String> TOKEN = Context.key("token");
 
@@ -84,7 +86,7 @@ final class GrpcGatewayTest {
                 throw Status.UNAUTHENTICATED.withDescription("bad token").asRuntimeException();
             }
             if (token.equals("null")) {
-                throw new IllegalStateException("a secret of the server's");
+                throw new IllegalStateException("internal detail");
             }
             response.onNext(RangeResponse.newBuilder().setCount(token.length()).build());
             response.onCompleted();
@@ -106,7 +108,7 @@ final class GrpcGatewayTest {
         call.onBody(bytes, 0, bytes.length);
     }
 
-    /** Status and body of the answer to a whole request. */
+    /** Sends a complete request and returns the status and body of the response. */
     private static String post(GrpcGateway gateway, HttpRequest request, String body)
             throws InterruptedException {
         RecordingResponseWriter response = new RecordingResponseWriter();
@@ -231,7 +233,7 @@ final class GrpcGatewayTest {
         assertEquals("401 {\"code\":16,\"message\":\"bad token\"}", rejected.awaitResponse());
         assertTrue(
                 rejected.headers().contains("WWW-Authenticate: bad token\r\n"), rejected.headers());
-        // What a service does not mean to tell stays with the server.
+        // The message of an unexpected exception must not reach the client.
         assertEquals(
                 "500 {\"code\":2,\"message\":\"Application error processing RPC\"}",
                 post(gateway, "/v3/kv/range", "{}"));
@@ -262,7 +264,7 @@ final class GrpcGatewayTest {
                         "{\"key\":\"" + value.repeat(1000) + "\"}"));
     }
 
-    /** Answers each request with its number; the ID 13 is refused. */
+    /** Echoes the lease ID of each request, but rejects the ID 13. */
     private static final class FakeLeaseService extends LeaseGrpc.LeaseImplBase {
         @Override
         public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(

@@ -12,7 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A client that takes its answer as it comes. */
+/** Records a response as it is written. */
 final class RecordingResponseWriter implements HttpResponseWriter {
     private static final int TIMEOUT_SECONDS = 20;
 
@@ -41,13 +41,13 @@ final class RecordingResponseWriter implements HttpResponseWriter {
 
     @Override
     public void write(byte[] bytes) {
-        assertFalse(isEnded(), "more after the end");
+        assertFalse(isEnded(), "write after the end of the response");
         chunks.add(new String(bytes, StandardCharsets.UTF_8));
     }
 
     @Override
     public void end() {
-        assertFalse(isEnded(), "ended twice");
+        assertFalse(isEnded(), "response ended twice");
         ended.countDown();
     }
 
@@ -56,7 +56,7 @@ final class RecordingResponseWriter implements HttpResponseWriter {
         return ready;
     }
 
-    /** A client that does not keep up says so. */
+    /** Sets the readiness, to simulate a slow client. */
     void setReady(boolean value) {
         ready = value;
     }
@@ -65,18 +65,20 @@ final class RecordingResponseWriter implements HttpResponseWriter {
         return ended.getCount() == 0;
     }
 
-    /** The next piece, when it comes. */
+    /** Waits for the next chunk of the body. */
     String nextChunk() throws InterruptedException {
         return String.valueOf(chunks.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
-    /** Status and body of an answer that is complete, or gets so. */
+    /** Waits until the response is complete, and returns its status and body. */
     String awaitResponse() throws InterruptedException {
-        assertTrue(ended.await(TIMEOUT_SECONDS, TimeUnit.SECONDS), "the answer does not end");
+        assertTrue(
+                ended.await(TIMEOUT_SECONDS, TimeUnit.SECONDS),
+                "timed out waiting for the end of the response");
         return head.status() + " " + String.join("", chunks);
     }
 
-    /** The header fields, as lines of HTTP/1.1. */
+    /** Returns the headers in HTTP/1.1 format. */
     String headers() {
         return extraHeaders + new String(head.fields().encodeHttp1(), StandardCharsets.ISO_8859_1);
     }

@@ -26,7 +26,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Calls over a websocket, frame by frame; frames that go out are short enough to be read as text.
+ * Tests calls over a WebSocket at the frame level. Server frames are short enough to be compared as
+ * strings.
  */
 @Tag("GW-13")
 final class WebSocketCallTest {
@@ -87,7 +88,7 @@ final class WebSocketCallTest {
                 .open(new HttpRequest("GET", path, fields, Attributes.EMPTY), response);
     }
 
-    /** A masked frame. */
+    /** Returns a masked client frame. */
     private static byte[] clientFrame(int firstByte, String payload) {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         byte[] frame = WebSocketCall.encodeFrame(0, bytes, bytes.length);
@@ -120,7 +121,7 @@ final class WebSocketCallTest {
                 response.headers().contains("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo="));
         for (byte singleByte : clientFrame(0x81, "{\"ID\":1}")) send(call, new byte[] {singleByte});
         assertEquals(serverFrame(1, "{\"result\":{\"ID\":\"1\"}}"), response.nextChunk());
-        // In two frames, with a ping between them.
+        // Two fragments with a ping between them.
         send(call, clientFrame(0x01, "{\"ID\""));
         send(call, clientFrame(0x89, "hi"));
         assertEquals(serverFrame(10, "hi"), response.nextChunk());
@@ -134,7 +135,7 @@ final class WebSocketCallTest {
     @Test
     void unaryCallRespondsToFirstMessage() throws InterruptedException {
         HttpRequestListener call = open("/v3/kv/put");
-        // Longer than a length of one byte tells.
+        // Long enough to need an extended payload length.
         send(call, clientFrame(0x82, "{\"key\":\"" + "A".repeat(400) + "\"}"));
         assertEquals(serverFrame(1, "{\"header\":{\"revision\":\"300\"}}"), response.nextChunk());
         response.nextChunk();
@@ -164,12 +165,12 @@ final class WebSocketCallTest {
 
     @ParameterizedTest
     @CsvSource({
-        "810161, frames of clients are masked",
-        "f18000000000, no extension was agreed on",
-        "808000000000, a message within another",
-        "098000000000, a control frame is short and whole",
-        "89fe007e00000000, a control frame is short and whole",
-        "838000000000, no frame is called 3"
+        "810161, client frames must be masked",
+        "f18000000000, reserved bits must be zero",
+        "808000000000, invalid sequence of message fragments",
+        "098000000000, control frame is fragmented or too long",
+        "89fe007e00000000, control frame is fragmented or too long",
+        "838000000000, unknown opcode 3"
     })
     void invalidFrameClosesSocketWithReason(String bytes, String reason)
             throws InterruptedException {

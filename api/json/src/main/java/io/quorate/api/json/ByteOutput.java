@@ -2,9 +2,9 @@ package io.quorate.api.json;
 
 import java.util.Arrays;
 
-/** Bytes that are being written: of the wire form or of JSON. Not thread-safe. */
+/** A growable byte buffer for protobuf or JSON output. Not thread-safe. */
 final class ByteOutput {
-    /** Digits of 2^64 - 1. */
+    /** The number of digits of 2^64 - 1. */
     private static final int MAX_LONG_DIGITS = 20;
 
     private byte[] bytes;
@@ -34,7 +34,7 @@ final class ByteOutput {
         length += count;
     }
 
-    /** Seven bits to a byte, the lowest first. */
+    /** Writes a base 128 varint, least significant group first. */
     void putVarint(long value) {
         ensureCapacity(10);
         long remaining = value;
@@ -45,7 +45,7 @@ final class ByteOutput {
         bytes[length++] = (byte) remaining;
     }
 
-    /** Puts, before what was written since {@code start}, how many bytes that are. */
+    /** Inserts a varint length prefix before the bytes written since {@code start}. */
     void insertLength(int start) {
         int count = length - start;
         int width = (38 - Integer.numberOfLeadingZeros(count | 1)) / 7;
@@ -60,7 +60,7 @@ final class ByteOutput {
         if (value < 0) {
             put('-');
         }
-        // The absolute value of the smallest one is right as an unsigned number.
+        // Math.abs(Long.MIN_VALUE) is correct when interpreted as unsigned.
         putUnsignedDecimal(Math.abs(value));
     }
 
@@ -99,7 +99,7 @@ final class ByteOutput {
         }
     }
 
-    /** All of it; the array itself when it is full. */
+    /** Returns the content, without copying if the buffer is exactly full. */
     byte[] toByteArray() {
         return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }

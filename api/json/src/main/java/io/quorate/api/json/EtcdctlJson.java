@@ -12,31 +12,26 @@ import io.quorate.api.common.JsonWriter;
 import java.util.List;
 
 /**
- * API messages as the JSON of {@code etcdctl -w json} (CT-08); {@link GatewayJson} has the other
- * shape that etcd knows. In both fields are named as in the {@code .proto} files ({@code
- * range_end}, {@code TTL}, {@code peerURLs}) and stand in their order, bytes are standard base64,
- * and fields with their default are left out.
+ * Writes API messages as the JSON of {@code etcdctl -w json}. {@link GatewayJson} implements etcd's
+ * other JSON mapping. In both, fields have the names ({@code range_end}, {@code TTL}, {@code
+ * peerURLs}) and the order of the {@code .proto} files, bytes are standard base64, and fields with
+ * default values are omitted.
  *
  * <table>
- *   <caption>What differs</caption>
- *   <tr><th></th><th>{@code etcdctl}</th><th>{@code /v3}</th></tr>
- *   <tr><td>64-bit integers</td><td>numbers</td><td>decimal strings</td></tr>
- *   <tr><td>enums</td><td>numbers</td><td>names</td></tr>
- *   <tr><td>one-of</td><td>an object named after it</td><td>the field itself</td></tr>
- *   <tr><td>in strings {@code < > &}</td><td>escaped</td><td>as they are</td></tr>
+ *  <caption>Differences between the mappings</caption> <tr><th></th><th>{@code etcdctl}</th><th>{@code /v3}</th></tr> <tr><td>64-bit integers</td><td>numbers</td><td>decimal strings</td></tr> <tr><td>enums</td><td>numbers</td><td>names</td></tr> <tr><td>oneof</td><td>an object named after the oneof</td><td>the field itself</td></tr> <tr><td>{@code < > &} in strings</td><td>escaped</td><td>not escaped</td></tr>
  * </table>
  */
 public final class EtcdctlJson {
     private EtcdctlJson() {}
 
-    /** The shape of {@code etcdctl -w json}, without a line end. */
+    /** Returns a message as JSON, without a line terminator. */
     public static String toJson(Message message) {
         JsonWriter json = JsonWriter.goCompatible();
         write(message, json);
         return json.toString();
     }
 
-    /** As {@link #toJson}, as a value of a larger text. */
+    /** Writes a message as a JSON object within a larger document. */
     public static void write(Message message, JsonWriter json) {
         json.beginObject();
         writeMessageFields(message, json);
@@ -44,8 +39,8 @@ public final class EtcdctlJson {
     }
 
     /**
-     * As {@link #write} without the braces: for answers that etcd's client flattens into an object
-     * of its own.
+     * Writes the fields of a message without the enclosing braces, for responses that etcd's client
+     * embeds in a struct of its own.
      */
     public static void writeFields(Message message, JsonWriter json) {
         writeMessageFields(message, json);
@@ -83,9 +78,9 @@ public final class EtcdctlJson {
     }
 
     /**
-     * A one-of is a Go interface without a JSON tag: an object with the Go name, in it the chosen
-     * field with its Go name. The responses of a transaction etcdctl writes by a type of its own,
-     * with the names of the {@code .proto} file.
+     * In Go, a oneof is an interface field without a JSON tag. It is written as an object with the
+     * oneof's Go name, which contains the field that is set, also under its Go name. For
+     * transaction responses, etcdctl uses its own type, which has the {@code .proto} field names.
      */
     private static void writeOneof(Message message, OneofDescriptor oneof, JsonWriter json) {
         boolean isResponseOp =

@@ -3,12 +3,12 @@ package io.quorate.api.json;
 import com.google.protobuf.Descriptors.Descriptor;
 
 /**
- * The JSON of one type of message as etcd's gateway has it ({@code /v3}, GW-04), from and to the
- * wire form, so that what is served needs no object for each field. What differs from {@code
- * etcdctl}'s shape stands at {@link EtcdctlJson}.
+ * Transcodes one message type between the protobuf wire format and the JSON of etcd's {@code /v3}
+ * gateway, without allocating an object per field. {@link EtcdctlJson} lists the differences from
+ * the JSON of {@code etcdctl}.
  *
- * <p>Read are also: names in camelCase, integers as numbers and as strings, enums as numbers,
- * base64 of the URL kind and without padding; unknown fields are ignored (GW-05, GW-24).
+ * <p>The parser also accepts camelCase names, integers as numbers or strings, enums as numbers, and
+ * URL-safe or unpadded base64. It ignores unknown fields.
  *
  * <p>Thread-safe.
  */
@@ -20,18 +20,20 @@ public final class GatewayJson {
     }
 
     /**
-     * @throws IllegalArgumentException for a message with fields of a kind that the API has not,
-     *     such as floating-point numbers
+     * Returns the codec for a message type.
+     *
+     * @throws IllegalArgumentException if the message has a field type that the API does not use,
+     *     such as floating point
      */
     public static GatewayJson of(Descriptor type) {
         return new GatewayJson(MessageSchema.of(type));
     }
 
     /**
-     * Reads the value that {@link JsonValueScanner#next} has found.
+     * Parses the value at which {@link JsonValueScanner#next} stopped.
      *
-     * @return the message in its wire form
-     * @throws JsonException in protojson's words, for a value that is not such a message
+     * @return the serialized message
+     * @throws JsonException with protojson's message, if the value does not match the message type
      */
     public byte[] parse(JsonValueScanner value) throws JsonException {
         return new GatewayJsonParser(value.buffer(), value.valueStart(), value.valueEnd())
@@ -39,13 +41,14 @@ public final class GatewayJson {
     }
 
     /**
-     * Writes a message in UTF-8, without white space.
+     * Returns a message as UTF-8 JSON without whitespace.
      *
-     * @param serialized its wire form, as protobuf writes it
-     * @param prefix what stands before it in the text, and {@code suffix} what behind it
+     * @param serialized the message as serialized by protobuf
+     * @param prefix bytes to write before the JSON
+     * @param suffix bytes to write after the JSON
      */
     public byte[] write(byte[] serialized, byte[] prefix, byte[] suffix) {
-        // Keys and values grow by a third, small messages by their names.
+        // Base64 enlarges keys and values by a third, and field names dominate small messages.
         int estimatedBytes = prefix.length + suffix.length + serialized.length * 3 / 2 + 160;
         ByteOutput json = new ByteOutput(estimatedBytes);
         json.put(prefix);

@@ -13,14 +13,15 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Reads one value of the gateway's JSON into the wire form of a message, by protojson's rules and
- * in its words. The value is known to be well-formed: {@link JsonValueScanner} has seen it.
+ * Transcodes one gateway JSON value to the protobuf wire format, with the rules and error messages
+ * of Go's protojson. The input must be well-formed JSON, which {@link JsonValueScanner} has
+ * verified.
  */
 final class GatewayJsonParser {
-    /** What protobuf's own parser takes. */
+    /** The recursion limit of protobuf's own parser. */
     private static final int MAX_DEPTH = 100;
 
-    /** Digits of the widest integer, and some for an exponent form. */
+    /** Enough for the digits of a 64-bit integer, also in exponent notation. */
     private static final int MAX_NUMBER_CHARS = 64;
 
     private static final Pattern NUMBER =
@@ -33,7 +34,9 @@ final class GatewayJsonParser {
     private int position;
 
     /**
-     * @param from where the value begins, which is not white space
+     * Creates a parser.
+     *
+     * @param from the offset of the value's first byte, which must not be whitespace
      */
     GatewayJsonParser(byte[] input, int from, int to) {
         this.input = input;
@@ -70,7 +73,7 @@ final class GatewayJsonParser {
             } else if ((seenFields & field.bit) != 0) {
                 throw error(nameStart, "duplicate field " + token(nameStart));
             } else if (input[position] == 'n') {
-                skipValue(); // null stands for a field that is not there
+                skipValue(); // null means that the field is absent
             } else if (field.repeated) {
                 parseRepeated(field, depth);
             } else if ((seenOneofs & field.oneofBit) != 0) {
@@ -85,7 +88,7 @@ final class GatewayJsonParser {
         position++;
     }
 
-    /** The field that the string at the position names; null for none. */
+    /** Parses a field name and returns the field, or null if it is unknown. */
     private MessageSchema.Field parseFieldName(MessageSchema schema) throws JsonException {
         int end = position + 1;
         while (input[end] != '"' && input[end] != '\\' && input[end] > 0) {
@@ -113,7 +116,7 @@ final class GatewayJsonParser {
         position++;
     }
 
-    /** Writes also a default: in a one-of it tells which was chosen. */
+    /** Writes default values too, because in a oneof they determine which field is set. */
     private void parseValue(MessageSchema.Field field, int depth) throws JsonException {
         switch (field.kind) {
             case MESSAGE -> {
@@ -143,7 +146,7 @@ final class GatewayJsonParser {
         }
     }
 
-    /** The name of a value that is not known counts as an unknown field. */
+    /** Ignores an unknown enum name, like an unknown field. */
     private void parseEnum(MessageSchema.Field field) throws JsonException {
         if (input[position] == '"') {
             String name = new String(parseString(), StandardCharsets.UTF_8);
@@ -164,9 +167,9 @@ final class GatewayJsonParser {
         output.put(bytes, 0, length);
     }
 
-    // ---- base64
+    // ---- Base64
 
-    /** Of either kind, with or without padding. */
+    /** Accepts the standard and the URL-safe alphabet, with or without padding. */
     private void parseBytes(MessageSchema.Field field) throws JsonException {
         int start = position;
         if (input[start] != '"') {
@@ -185,7 +188,7 @@ final class GatewayJsonParser {
         position = end + 1;
     }
 
-    /** Tools wrap long base64, and Go passes over the line ends. */
+    /** Handles base64 with escapes. Some tools wrap long lines, and Go ignores the line breaks. */
     private void parseEscapedBytes(MessageSchema.Field field) throws JsonException {
         int start = position;
         String encoded =
@@ -210,9 +213,9 @@ final class GatewayJsonParser {
         writeLengthDelimited(field, bytes.array(), bytes.limit());
     }
 
-    // ---- numbers
+    // ---- Numbers
 
-    /** A number without a fraction, or a string that holds one. */
+    /** Parses a number with an integral value, optionally quoted. */
     private long parseInteger(MessageSchema.Field field) throws JsonException {
         int start = position;
         int end = tokenEnd(start);
@@ -231,7 +234,7 @@ final class GatewayJsonParser {
         return value;
     }
 
-    /** The value of up to 18 digits; negative for anything else. */
+    /** Fast path for up to 18 decimal digits. Returns a negative value for any other input. */
     private long parseDigits(int first, int last) {
         if (first == last || last - first > 18 || input[first] == '0' && last - first > 1) {
             return -1;
@@ -262,9 +265,9 @@ final class GatewayJsonParser {
         }
     }
 
-    // ---- strings
+    // ---- Strings
 
-    /** Decodes the string at the position, and goes behind it. */
+    /** Decodes the string at the current position and advances past it. */
     private byte[] parseString() throws JsonException {
         int start = position;
         boolean plainAscii = true;
@@ -332,7 +335,7 @@ final class GatewayJsonParser {
         return (char) value;
     }
 
-    // ---- white space, and values that nobody asked for
+    // ---- Whitespace and ignored values
 
     private void skipWhitespace() {
         while (input[position] == ' '
@@ -343,7 +346,7 @@ final class GatewayJsonParser {
         }
     }
 
-    /** Goes to what follows a value: another one, or the bracket that closes. */
+    /** Advances to the next element or to the closing bracket. */
     private void skipSeparator() {
         skipWhitespace();
         if (input[position] == ',') {
@@ -352,7 +355,7 @@ final class GatewayJsonParser {
         }
     }
 
-    /** Passes over a value; also here protojson looks at the strings. */
+    /** Skips a value. Strings are still validated, as in protojson. */
     private void skipValue() throws JsonException {
         int depth = 0;
         do {
@@ -372,9 +375,9 @@ final class GatewayJsonParser {
         } while (depth > 0);
     }
 
-    // ---- errors
+    // ---- Errors
 
-    /** Where the string, number or word ends that begins there. */
+    /** Returns the end offset of the string, number or literal that begins at {@code start}. */
     private int tokenEnd(int start) {
         int end = start;
         if (input[end] == '"') {
@@ -391,7 +394,7 @@ final class GatewayJsonParser {
         return end;
     }
 
-    /** As protojson names it: a bracket stands for all that it encloses. */
+    /** Returns a token as protojson quotes it: only the opening bracket of an object or array. */
     private String token(int start) {
         boolean bracket = input[start] == '{' || input[start] == '[';
         int end = bracket ? start + 1 : tokenEnd(start);
@@ -402,7 +405,7 @@ final class GatewayJsonParser {
         return syntaxError(position, "unexpected token " + token(position));
     }
 
-    /** The value at the position cannot be the field's. */
+    /** Returns the error for a value that is invalid for the field's type. */
     private JsonException invalidValue(MessageSchema.Field field) {
         return error(
                 position,

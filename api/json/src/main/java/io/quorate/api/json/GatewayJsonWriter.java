@@ -5,8 +5,8 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * Writes one message, which is in its wire form, as the gateway's JSON. The wire form is that of
- * protobuf's own writers: fields in their order, the elements of a list one after another.
+ * Transcodes one serialized message to gateway JSON. The input must be in the order that protobuf's
+ * own serializers produce: fields by number, with the elements of a repeated field adjacent.
  */
 final class GatewayJsonWriter {
     private static final byte[] TRUE = {'t', 'r', 'u', 'e'};
@@ -24,7 +24,7 @@ final class GatewayJsonWriter {
         this.json = json;
     }
 
-    /** Writes all of it, as an object. */
+    /** Writes the entire message as a JSON object. */
     void write(MessageSchema schema) {
         writeMessage(schema, input.length);
     }
@@ -53,7 +53,7 @@ final class GatewayJsonWriter {
         json.put('}');
     }
 
-    /** Numbers may be packed: all of them behind one tag. */
+    /** Handles both encodings of a repeated field: one tag per element, or packed. */
     private void writeRepeated(MessageSchema.Field field, int tag, int end) {
         json.put('[');
         if (tag == field.tag) {
@@ -162,7 +162,7 @@ final class GatewayJsonWriter {
         }
     }
 
-    /** Passes over a field that is not in the API, which has varints and lengths only. */
+    /** Skips an unknown field. The API uses only the varint and length-delimited wire types. */
     private void skipField(int tag) {
         long number = readVarint();
         if ((tag & 7) == LENGTH_DELIMITED) {

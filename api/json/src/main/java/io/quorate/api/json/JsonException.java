@@ -1,11 +1,14 @@
 package io.quorate.api.json;
 
-/** A text is not JSON, or not of the message it should be; the message is for users. */
+/**
+ * Thrown if input is not valid JSON or does not match the message type. The message is suitable for
+ * clients.
+ */
 public final class JsonException extends Exception {
     private static final long serialVersionUID = 1;
 
     JsonException(String message) {
-        // Clients provoke it: no stack trace.
+        // No stack trace, because clients can trigger this at will.
         super(message, null, false, false);
     }
 }

@@ -3,23 +3,23 @@ package io.quorate.api.json;
 import java.util.Arrays;
 
 /**
- * The JSON values of a request body, which may stand one after another, as a stream's requests do
- * (GW-16). The body comes in pieces of any size; each byte is looked at once. What is no JSON is
- * refused in the words of Go's {@code encoding/json}. Not thread-safe.
+ * An incremental scanner that splits a request body into consecutive top-level JSON values, such as
+ * the requests of a stream. Input may be split at any byte, and each byte is examined once. Syntax
+ * errors have the messages of Go's {@code encoding/json}. Not thread-safe.
  *
  * <pre>
- *   VALUE -> { -> NAME -> COLON -> VALUE -> AFTER -> , -> NAME ...
- *         -> [ -> VALUE -> AFTER -> , -> VALUE ...
- *   AFTER -> } or ] -> AFTER, or the end of the value when nothing is open
+ *   VALUE -> { -> NAME -> COLON -> VALUE -> AFTER_VALUE -> , -> NAME ...
+ *         -> [ -> VALUE -> AFTER_VALUE -> , -> VALUE ...
+ *   AFTER_VALUE -> } or ] -> AFTER_VALUE, or the end of the value at depth 0
  * </pre>
  */
 public final class JsonValueScanner {
-    /** Deeper nesting is refused, as by Go. */
+    /** The nesting limit of Go's {@code encoding/json}. */
     private static final int MAX_DEPTH = 10_000;
 
     private static final int INITIAL_STACK_CAPACITY = 16;
 
-    /** What may come next. */
+    /** What the scanner expects next. */
     private enum State {
         VALUE,
         FIRST_ELEMENT,
@@ -34,7 +34,7 @@ public final class JsonValueScanner {
         LITERAL
     }
 
-    /** What of a number stands before the position. */
+    /** The part of a number that was scanned last. */
     private enum NumberState {
         MINUS(false),
         ZERO(true),
@@ -44,10 +44,10 @@ public final class JsonValueScanner {
         E(false),
         E_SIGN(false),
         EXPONENT(true),
-        /** All of it: what comes next belongs to something else. */
+        /** The number has ended; the next byte does not belong to it. */
         DONE(true);
 
-        /** Whether the number may end here. */
+        /** Whether a number may end in this state. */
         final boolean complete;
 
         NumberState(boolean complete) {
@@ -57,7 +57,7 @@ public final class JsonValueScanner {
 
     private byte[] buffer;
 
-    /** Where the bytes end that have come so far. */
+    /** The end of the valid bytes in the buffer. */
     private int limit;
 
     private boolean ended;
@@ -66,12 +66,14 @@ public final class JsonValueScanner {
     private int position;
     private State state = State.VALUE;
 
-    /** What is open around the position: {@code '{'} or {@code '['}, the innermost last. */
+    /**
+     * The stack of enclosing brackets, {@code '{'} or {@code '['}, innermost last.
+     */
     private byte[] openBrackets = new byte[INITIAL_STACK_CAPACITY];
 
     private int depth;
 
-    /** Whether the string at the position is the name of a field. */
+    /** Whether the current string is a field name. */
     private boolean inName;
 
     private NumberState numberState = NumberState.DONE;
@@ -79,15 +81,15 @@ public final class JsonValueScanner {
     private int literalIndex;
     private int hexDigits;
 
-    /** A body of which nothing has come yet. */
+    /** Creates a scanner for a body that is supplied through {@link #add}. */
     public JsonValueScanner() {
         this.buffer = new byte[0];
     }
 
     /**
-     * A body that is there.
+     * Creates a scanner for a complete body.
      *
-     * @param buffer not copied, and not to be changed before the last value has been taken
+     * @param buffer not copied; must not be modified until the last value has been consumed
      */
     public JsonValueScanner(byte[] buffer, int length) {
         this.buffer = buffer;
@@ -95,10 +97,13 @@ public final class JsonValueScanner {
         this.ended = true;
     }
 
-    /** Takes the next bytes of the body; {@link #buffer} may be another array afterwards. */
+    /**
+     * Appends the next bytes of the body. This may replace the array that {@link #buffer()}
+     * returns.
+     */
     public void add(byte[] bytes, int offset, int length) {
         if (limit + length > buffer.length) {
-            // What was taken already makes room for what comes.
+            // Compacts the buffer by discarding consumed values.
             int retained = limit - start;
             byte[] target =
                     retained + length > buffer.length
@@ -114,38 +119,37 @@ public final class JsonValueScanner {
         limit += length;
     }
 
-    /** No more bytes will come. */
+    /** Signals the end of the body. */
     public void endOfInput() {
         ended = true;
     }
 
-    /** Bytes that belong to values not taken yet. */
+    /** Returns the number of buffered bytes that have not been consumed. */
     public int bufferedBytes() {
         return limit - start;
     }
 
-    /** Holds the value that {@link #next} has found. */
+    /** Returns the array that contains the value found by {@link #next}. */
     public byte[] buffer() {
         return buffer;
     }
 
-    /** Where the value begins in {@link #buffer}. */
+    /** Returns the offset of the value in {@link #buffer()}. */
     public int valueStart() {
         return start;
     }
 
-    /** Where it ends. */
+    /** Returns the exclusive end offset of the value. */
     public int valueEnd() {
         return position;
     }
 
     /**
-     * Goes on to the next value.
+     * Advances to the next value.
      *
-     * @return false when more bytes are needed for it, or when none follows after the {@link
-     *     #limit}
-     * @throws JsonException for what is no JSON, and for an end in the middle of a value; the
-     *     position is then of no use any more
+     * @return false if more input is needed, or if no value remains after {@link #limit()}
+     * @throws JsonException on a syntax error or a truncated value; the scanner must not be used
+     *     afterwards
      */
     public boolean next() throws JsonException {
         if (state == State.VALUE && depth == 0) {
@@ -166,7 +170,9 @@ public final class JsonValueScanner {
         throw new JsonException("unexpected EOF");
     }
 
-    /** Looks at one byte, or at many of a string; true when a value has ended before it. */
+    /**
+     * Consumes one byte, or several bytes of a string. Returns true if a top-level value has ended.
+     */
     private boolean step(byte c) throws JsonException {
         switch (state) {
             case VALUE, FIRST_ELEMENT -> scanValue(c);
@@ -318,13 +324,15 @@ public final class JsonValueScanner {
                 state = State.ESCAPE;
                 return;
             }
-            // Negative is a part of a character of several bytes.
+            // Negative bytes belong to multi-byte UTF-8 sequences.
             expect(c < 0 || c >= ' ', c, "in string literal");
             position++;
         }
     }
 
-    /** A number ends before the first byte that cannot belong to it. */
+    /**
+     * Scans one byte of a number. The number ends before the first byte that cannot continue it.
+     */
     private void number(byte c) throws JsonException {
         boolean digit = c >= '0' && c <= '9';
         numberState =
@@ -350,7 +358,7 @@ public final class JsonValueScanner {
                         yield NumberState.EXPONENT;
                     }
                     case EXPONENT -> digit ? NumberState.EXPONENT : NumberState.DONE;
-                    case DONE -> throw new AssertionError("a number that has ended goes on");
+                    case DONE -> throw new AssertionError("the number has already ended");
                 };
         if (numberState == NumberState.DONE) {
             state = State.AFTER_VALUE;
@@ -377,7 +385,7 @@ public final class JsonValueScanner {
         return new JsonException("invalid character " + quoteCharacter(c & 255) + " " + context);
     }
 
-    /** A byte as Go quotes the character of that number. */
+    /** Quotes a byte as Go quotes the character with that code point. */
     private static String quoteCharacter(int c) {
         return switch (c) {
             case '\'' -> "'\\''";

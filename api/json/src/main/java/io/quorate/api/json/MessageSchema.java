@@ -15,15 +15,15 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What JSON and the wire have to know of a type of message, looked up once, so that a message goes
- * from one to the other without reflection and without an object for each field. Immutable.
+ * Precomputed metadata of a message type, for transcoding between JSON and the wire format without
+ * reflection or per-field allocation. Immutable.
  */
 final class MessageSchema {
     private static final Map<Descriptor, MessageSchema> CACHE = new ConcurrentHashMap<>();
 
     private final List<Field> fields;
 
-    /** By number; null where there is none. */
+    /** Indexed by field number; null for unused numbers. */
     private final Field[] byNumber;
 
     private MessageSchema(Descriptor type) {
@@ -37,19 +37,20 @@ final class MessageSchema {
     }
 
     /**
-     * @throws IllegalArgumentException for a message with a field of a type that the API does not
-     *     use
+     * Returns the cached schema of a message type.
+     *
+     * @throws IllegalArgumentException if the message has a field type that the API does not use
      */
     static MessageSchema of(Descriptor type) {
         return CACHE.computeIfAbsent(type, MessageSchema::new);
     }
 
-    /** The field of that number; null for none. */
+    /** Returns the field with the given number, or null. */
     Field field(int number) {
         return number < byNumber.length ? byNumber[number] : null;
     }
 
-    /** The field that is called so, in the {@code .proto} file or in camelCase; null for none. */
+    /** Returns the field with the given {@code .proto} or camelCase name, or null. */
     Field field(byte[] input, int from, int to) {
         for (Field field : fields) {
             if (nameEquals(field.protoName, input, from, to)
@@ -64,7 +65,7 @@ final class MessageSchema {
         return name.length == to - from && Arrays.equals(name, 0, name.length, input, from, to);
     }
 
-    /** The ways in which a value stands on the wire and in JSON. */
+    /** The field types that the API uses. */
     enum Kind {
         INT32(true),
         UINT32(true),
@@ -76,19 +77,19 @@ final class MessageSchema {
         BYTES(false),
         MESSAGE(false);
 
-        /** Whether it is a varint; the others have a length before them. */
+        /** Whether the wire type is varint. Otherwise it is length-delimited. */
         final boolean varint;
 
         Kind(boolean varint) {
             this.varint = varint;
         }
 
-        /** Whether it holds every number of up to 18 digits. */
+        /** Returns whether this is a 64-bit type, which holds any number of up to 18 digits. */
         boolean is64Bit() {
             return this == INT64 || this == UINT64;
         }
 
-        /** Whether a number is in its range. */
+        /** Returns whether a number is within the range of this type. */
         boolean inRange(BigInteger number) {
             return switch (this) {
                 case INT32, ENUM -> number.bitLength() < Integer.SIZE;
@@ -112,37 +113,41 @@ final class MessageSchema {
                 case MESSAGE -> MESSAGE;
                 case DOUBLE, FLOAT, SINT32, SINT64, FIXED32, FIXED64, SFIXED32, SFIXED64, GROUP ->
                         throw new IllegalArgumentException(
-                                field.getFullName() + ": the API has no " + field.getType());
+                                field.getFullName()
+                                        + ": unsupported field type "
+                                        + field.getType());
             };
         }
     }
 
-    /** One field. */
+    /** The metadata of one field. */
     static final class Field {
         private static final int VARINT = 0;
         private static final int LENGTH_DELIMITED = 2;
 
         final int number;
 
-        /** A bit for each field of the message. */
+        /** A bit mask that identifies this field within its message. */
         final long bit;
 
         final Kind kind;
         final boolean repeated;
 
-        /** What stands before its value on the wire. */
+        /** The wire tag: field number and wire type. */
         final int tag;
 
-        /** What stands before its value in JSON: {@code "name":}. */
+        /** The JSON prefix of a value: {@code "name":}. */
         final byte[] quotedName;
 
-        /** As messages about it name it. */
+        /** The name used in error messages. */
         final String camelCaseName;
 
-        /** A bit for each one-of of the message; 0 for a field that is in none. */
+        /**
+         * A bit mask that identifies the enclosing oneof within the message; 0 if there is none.
+         */
         final long oneofBit;
 
-        /** The full name of its one-of, or an empty text. */
+        /** The full name of the enclosing oneof; empty if there is none. */
         final String oneofName;
 
         private final byte[] protoName;
@@ -151,7 +156,7 @@ final class MessageSchema {
         private final Map<Integer, byte[]> quotedEnumNames = new HashMap<>();
         private final Map<String, Integer> enumNumbers = new HashMap<>();
 
-        /** Null until it is asked for, because a message may hold itself. */
+        /** Initialized lazily, because message types can be recursive. */
         private MessageSchema message;
 
         private Field(FieldDescriptor descriptor) {
@@ -180,7 +185,7 @@ final class MessageSchema {
             return ('"' + name + '"' + suffix).getBytes(StandardCharsets.UTF_8);
         }
 
-        /** The shape of the message that it holds. */
+        /** Returns the schema of this field's message type. */
         MessageSchema message() {
             MessageSchema cached = message;
             if (cached == null) {
@@ -190,12 +195,12 @@ final class MessageSchema {
             return cached;
         }
 
-        /** The name of an enum's value in quotes; empty for a number without one. */
+        /** Returns the quoted name of an enum number, or empty if the number is unknown. */
         Optional<byte[]> quotedEnumName(int value) {
             return Optional.ofNullable(quotedEnumNames.get(value));
         }
 
-        /** The number of an enum's value; empty for a name that it has not. */
+        /** Returns the number of an enum name, or empty if the name is unknown. */
         Optional<Integer> enumNumber(String name) {
             return Optional.ofNullable(enumNumbers.get(name));
         }

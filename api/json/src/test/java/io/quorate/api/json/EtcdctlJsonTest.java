@@ -38,7 +38,7 @@ final class EtcdctlJsonTest {
                 .build();
     }
 
-    // The expected texts of this test are what etcd 3.7.3 and its etcdctl printed.
+    // The expected strings were recorded from etcdctl and etcd 3.7.3.
 
     @Test
     @Tag("CT-08")

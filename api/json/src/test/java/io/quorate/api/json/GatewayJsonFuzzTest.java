@@ -27,7 +27,7 @@ class GatewayJsonFuzzTest {
     private static final List<GatewayJson> CODECS =
             TYPES.stream().map(type -> GatewayJson.of(type.getDescriptorForType())).toList();
 
-    /** The first byte selects the message type, and the size of the chunks that the body has. */
+    /** The first byte selects the message type and the chunk size of the body. */
     @FuzzTarget(rejects = JsonException.class)
     void body(byte[] input) throws Exception {
         if (input.length == 0) return;

@@ -34,7 +34,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 
-/** The expected texts are what etcd 3.7.3 answered. */
+/** The expected strings were recorded from etcd 3.7.3. */
 final class GatewayJsonTest {
     private static final ResponseHeader HEADER =
             ResponseHeader.newBuilder()
@@ -210,7 +210,7 @@ final class GatewayJsonTest {
         assertEquals("foobar", parsed.getKey().toStringUtf8());
     }
 
-    /** The wire has them packed, and as answers of a newer server may have them. */
+    /** Repeated enums are packed on the wire. Responses of a newer server may contain them. */
     @Test
     void writesRepeatedEnumsByName() {
         var watch =
@@ -230,7 +230,7 @@ final class GatewayJsonTest {
         assertEquals("proto: exceeded max recursion depth", error.getMessage());
     }
 
-    /** Replay with -Dseed=N. */
+    /** Replay with {@code -Dseed=N}. */
     @Test
     @Tag("GW-04")
     void everyApiMessageRoundTrips() throws JsonException {

@@ -1,6 +1,6 @@
 package io.quorate.api.proto;
 
-/** The release of etcd whose API, behaviour and output this is, for server and tools alike. */
+/** The etcd release whose API, behavior and output the server and the tools reproduce. */
 public final class EtcdRelease {
     public static final String VERSION = "3.7.3";
 

@@ -38,8 +38,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Every name, number and type that travels, against {@code wire.txt}: a list of the interface of
- * etcd 3.7.1, with the requests of the v2 API from 3.5. A difference is a client that breaks.
+ * Compares all names, numbers and types of the API with {@code wire.txt}, which lists the interface
+ * of etcd 3.7.1 and the v2 requests of etcd 3.5. Any difference would break clients.
  */
 class WireContractTest {
     private static final List<FileDescriptor> FILES =
@@ -104,7 +104,7 @@ class WireContractTest {
                 names);
     }
 
-    /** The bytes that a Go client sends for {@code get --limit 5 a b}, field by field. */
+    /** The input is what a Go client sends for {@code get --limit 5 a b}. */
     @Test
     @Tag("KV-01")
     void parsesRangeRequestFromGoClient() throws InvalidProtocolBufferException {

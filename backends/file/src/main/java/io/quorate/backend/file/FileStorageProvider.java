@@ -9,7 +9,10 @@ import io.quorate.spi.storage.StorageProvider;
 
 import java.util.Set;
 
-/** The default backend: both halves in checksummed files. */
+/**
+ * The default storage backend: a segmented write-ahead log for Raft and an LSM tree for the state,
+ * both with checksums.
+ */
 public final class FileStorageProvider implements StorageProvider {
     public static final String NAME = "file";
 
@@ -24,7 +27,7 @@ public final class FileStorageProvider implements StorageProvider {
 
     @Override
     public String description() {
-        return "log in segments, state in sorted files, all with checksums";
+        return "segmented WAL and LSM tree, with checksums";
     }
 
     @Override

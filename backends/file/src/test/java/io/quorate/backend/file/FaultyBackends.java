@@ -34,13 +34,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
 /**
- * Backends with one mistake each, which vendors make: the contract suite must find every one. They
- * are the file backend with something in between, or {@link NaiveStorageProvider}.
+ * Backends that each have one realistic bug, which the TCK must detect. Each wraps the file
+ * backend; see also {@link NaiveStorageProvider}.
  */
 public final class FaultyBackends {
     private FaultyBackends() {}
 
-    /** Stands between a caller and an object. */
+    /** Handles calls of an intercepted method. */
     public interface Interceptor {
         Object call(Method method, Object[] arguments) throws Throwable;
     }
@@ -67,7 +67,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** Neither log nor state: whoever opens one has not asked. */
+    /** Implements no part, so opening one means that the caller did not check {@code parts()}. */
     static final class NoParts extends DelegatingProvider {
         @Override
         public Set<Part> parts() {
@@ -76,16 +76,16 @@ public final class FaultyBackends {
 
         @Override
         public RaftLog openLog(StorageEnv env) {
-            throw new AssertionError("it holds no log");
+            throw new AssertionError("the provider has no Raft log");
         }
 
         @Override
         public StateStore openState(StorageEnv env) {
-            throw new AssertionError("it holds no state");
+            throw new AssertionError("the provider has no state store");
         }
     }
 
-    /** The file backend, to be spoilt by overriding. */
+    /** Delegates to the file backend. Subclasses override a method to introduce a bug. */
     public abstract static class DelegatingProvider implements StorageProvider {
         private final FileStorageProvider file = new FileStorageProvider();
 
@@ -96,7 +96,7 @@ public final class FaultyBackends {
 
         @Override
         public String description() {
-            return "wrong on purpose";
+            return "deliberately faulty";
         }
 
         @Override
@@ -125,7 +125,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** Takes the newest segment that it finds, at any length, for the end of its log. */
+    /** Accepts the newest segment that it finds, of any length, as the end of the log. */
     public static final class IgnoresHeadMarker extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -139,7 +139,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** Its cursors run past their upper bound. */
+    /** Ignores the upper bound of cursors. */
     public static final class IgnoresBounds extends DelegatingProvider {
         @Override
         public StateStore openState(StorageEnv env) {
@@ -164,7 +164,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** Its reads give all entries, however many bytes were asked for. */
+    /** Ignores the byte limit of reads. */
     public static final class IgnoresLimits extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -177,7 +177,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It takes writes of the thread that wrote first only. */
+    /** Accepts appends only from the thread that appended first. */
     public static final class ThreadConfined extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -197,7 +197,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It holds its lock, which is not reentrant, while futures complete. */
+    /** Holds a non-reentrant lock while it completes futures. */
     public static final class CompletesUnderLock extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -229,7 +229,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It tells of every second unit before it tells of the one in front of it. */
+    /** Completes every second append before its predecessor. */
     public static final class CompletesOutOfOrder extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -257,12 +257,12 @@ public final class FaultyBackends {
         }
     }
 
-    /** A reset that found no space moves its base all the same. */
+    /** Changes the base index even if a reset fails on a full disk. */
     public static final class PartialReset extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
-            long[] base = {-1}; // of the reset that failed
+            long[] base = {-1}; // of the last attempted reset
             RaftLog recording =
                     intercept(
                             RaftLog.class,
@@ -280,7 +280,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It forgets votes. */
+    /** Does not persist the hard state. */
     public static final class DropsHardState extends DelegatingProvider {
         @Override
         @SuppressWarnings("unchecked")
@@ -301,7 +301,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It reports units as durable without any fsync. */
+    /** Acknowledges writes without fsync. */
     public static final class SkipsFsync extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -314,7 +314,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It tries a failed fsync again, and believes the second one. */
+    /** Retries a failed fsync and trusts the second result. */
     public static final class RetriesFsync extends DelegatingProvider {
         private static void syncWithRetry(FileIo.Channel channel) throws java.io.IOException {
             try {
@@ -346,7 +346,7 @@ public final class FaultyBackends {
                         intercept(
                                 FileIo.Channel.class,
                                 channel,
-                                "force",
+                                "sync",
                                 (method, args) -> {
                                     action.sync(channel);
                                     return null;
@@ -366,7 +366,7 @@ public final class FaultyBackends {
         return new Env(env, faultyIo);
     }
 
-    /** It takes what a read gives for all that it asked for. */
+    /** Assumes that every read fills its buffer. */
     public static final class IgnoresShortReads extends DelegatingProvider {
         private static FileIo.Channel ignoreShortReads(FileIo.Channel channel) {
             return intercept(
@@ -391,7 +391,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It confirms units and writes a hundred at a time. */
+    /** Acknowledges appends immediately, and writes them only once 100 have accumulated. */
     public static final class AcknowledgesEarly extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -441,12 +441,12 @@ public final class FaultyBackends {
         }
     }
 
-    /** What finds the disk full in the background ends the member. */
+    /** Reports a full disk during background work as a fatal failure. */
     public static final class ReportsFullDisk extends DelegatingProvider {
         @Override
         public StateStore openState(StorageEnv env) {
             FileIo io = env.io();
-            // It does not ask for room before it begins.
+            // Disable the free-space check that precedes a compaction.
             FileIo unlimitedIo =
                     intercept(FileIo.class, io, "usableBytes", (method, args) -> Long.MAX_VALUE);
             FileIo reportingIo =
@@ -480,7 +480,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** After a failure it still says where it stands. */
+    /** Keeps returning the applied position after a fatal failure. */
     public static final class UsableAfterFatal extends DelegatingProvider {
         @Override
         public StateStore openState(StorageEnv env) {
@@ -494,14 +494,14 @@ public final class FaultyBackends {
                         try {
                             last[0] = store.applied();
                         } catch (StorageException.FatalException e) {
-                            // It stands where it stood.
+                            // Return the last known position.
                         }
                         return last[0];
                     });
         }
     }
 
-    /** It acknowledges what found no space. */
+    /** Acknowledges a sync that failed on a full disk. */
     public static final class HidesNoSpace extends DelegatingProvider {
         private static CompletableFuture<Void> ignoreNoSpace(CompletableFuture<Void> future) {
             return future.exceptionally(e -> {
@@ -527,7 +527,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** Interrupted, it says yes and does nothing. */
+    /** Acknowledges an append on an interrupted thread without writing it. */
     public static final class DropsAppendOnInterrupt extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
@@ -543,7 +543,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It collects a whole install in the heap. */
+    /** Buffers an entire snapshot on the heap. */
     public static final class BuffersSnapshot extends DelegatingProvider {
         private record BufferedRecord(Keyspace keyspace, byte[] key, byte[] value) {}
 
@@ -585,7 +585,7 @@ public final class FaultyBackends {
         }
     }
 
-    /** It loses deletions. */
+    /** Drops delete and clear operations. */
     public static final class DropsDeletes extends DelegatingProvider {
         @Override
         public StateStore openState(StorageEnv env) {

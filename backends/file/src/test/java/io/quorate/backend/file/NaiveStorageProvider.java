@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A state as one would write it in an afternoon: a map in the heap and one file, written over in
- * place at each commit, without checksums. Right while nothing goes wrong.
+ * A deliberately naive state store: a map on the heap, and a single file without checksums that
+ * each commit overwrites in place. It is correct only in the absence of faults.
  */
 public final class NaiveStorageProvider implements StorageProvider {
     @Override
@@ -34,7 +34,7 @@ public final class NaiveStorageProvider implements StorageProvider {
 
     @Override
     public String description() {
-        return "wrong on purpose";
+        return "deliberately faulty";
     }
 
     @Override

@@ -37,11 +37,14 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.regex.Pattern;
 
 /**
- * A contract suite that cannot fail proves nothing: for each of its groups there is a backend with
- * a mistake, and the group must turn red on it.
+ * Verifies that the storage TCK can fail: each contract is run against a backend with a deliberate
+ * bug, and must detect it.
  */
 class TckSensitivityIT {
-    /** The groups, each with its wrong backend, the story that must fail, and why it fails. */
+    /**
+     * A suite bound to a faulty backend, the test method that must fail, and a pattern for the
+     * expected failure.
+     */
     enum Mutation {
         STATE_CONTRACT(
                 IgnoresBoundsSuite.class,
@@ -49,25 +52,25 @@ class TckSensitivityIT {
                 "expected: <4> but was: <9>"),
         LOG_CONTRACT(
                 IgnoresLimitsSuite.class,
-                "readsStopAtTheByteLimitButGiveOne",
+                "readHonorsByteLimitButReturnsAtLeastOneEntry",
                 "expected: <3> but was: <10>"),
         LOG_THREADS(
                 ThreadConfinedSuite.class,
-                "writesComeFromSeveralThreadsInTurn",
+                "acceptsSerializedWritesFromMultipleThreads",
                 "belongs to another thread"),
         LOG_COMPLETIONS(
                 CompletesUnderLockSuite.class,
-                "appendMayBeMadeInsideACompletion",
+                "allowsAppendFromCompletionCallback",
                 "the log is locked"),
         LOG_ORDER(
                 OutOfOrderSuite.class,
                 "futuresCompleteInOrder",
-                "before the unit in front of them"),
+                "completed before their predecessor"),
         REOPEN(
                 DropsHardStateSuite.class,
                 "identityHardStateAndBaseSurviveWithoutEntries",
                 "but was: <HardState\\[term=0"),
-        KILL(EarlyAckSuite.class, "acknowledgedEntriesSurviveAKill", "[0-9]+ of [0-9]+"),
+        KILL(EarlyAckSuite.class, "acknowledgedEntriesSurviveKill", "[0-9]+ of [0-9]+"),
         LOST_LOG_FILES(
                 IgnoresHeadMarkerSuite.class,
                 "closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete",
@@ -78,54 +81,54 @@ class TckSensitivityIT {
                 "state deleted.*expected: <> but was"),
         POWER_LOSS_SIMULATED(
                 SkipsFsyncSuite.class,
-                "logComesBackAsAPrefixAfterPowerLoss",
-                "after a power loss|came back to no unit"),
+                "logRecoversPrefixAfterPowerLoss",
+                "after a power loss|the recovered log matches no state"),
         SHORT_READS(
                 IgnoresShortReadsSuite.class,
-                "logComesBackAsAPrefixAfterPowerLoss",
-                "cannot open after a power loss|corruption after a power loss|came back to no"
-                        + " unit"),
+                "logRecoversPrefixAfterPowerLoss",
+                "cannot open after a power loss|corruption after a power loss|the recovered log"
+                        + " matches no state"),
         POWER_LOSS_BLACK_BOX(
                 NaiveBlackBoxSuite.class,
-                "whatWasNotForcedIsThereWholeOrNotAtAll",
-                "came back to no commit"),
+                "unsyncedCommitsAreAtomicAfterPowerLoss",
+                "the recovered state matches no commit"),
         BIT_FLIPS(
-                NaiveBlackBoxSuite.class,
-                "damagedFilesOfTheStateAreNeverServed",
-                "expected: <> but was"),
-        TORN_WRITES(
-                NaiveFaultSuite.class, "aTornCommitOfTheStateIsThereWholeOrNotAtAll", "torn at"),
+                NaiveBlackBoxSuite.class, "stateNeverReturnsCorruptedData", "expected: <> but was"),
+        TORN_WRITES(NaiveFaultSuite.class, "tornCommitIsAtomic", "torn at"),
         NO_SPACE(
                 HidesNoSpaceSuite.class,
-                "stateWithoutSpaceStaysReadableAndGoesOnWhenThereIs",
-                "forced on a full disk"),
+                "stateStaysReadableOnFullDiskAndResumes",
+                "a sync succeeded on a full disk"),
         NO_SPACE_FOR_A_RESET(
-                PartialResetSuite.class,
-                "aResetWithoutSpaceLeavesTheLogAsItWas",
-                "base 500, not in"),
+                PartialResetSuite.class, "resetOnFullDiskLeavesLogUnchanged", "base 500, not in"),
         NO_SPACE_AT_ANY_CALL(
-                PartialResetSuite.class, "noSpaceAtAnyCallTakesNothingOfTheLog", "is not held"),
+                PartialResetSuite.class,
+                "failedLogOperationHasNoEffectOnFullDisk",
+                "is out of range"),
         NO_SPACE_REPORTED(
                 ReportsFullDiskSuite.class,
-                "backgroundWorkWithoutSpaceWaitsAndIsNotReported",
+                "backgroundWorkIsDeferredOnFullDisk",
                 "expected: <\\[\\]> but was: .*NoSpace"),
         USABLE_AFTER_FATAL(
                 UsableAfterFatalSuite.class,
-                "stateIsPoisonedByAFailedFsync",
-                "Fatal to be thrown, but nothing"),
+                "stateFailsPermanentlyAfterFsyncFailure",
+                "FatalException to be thrown, but nothing"),
         ERROR_AT_ANY_CALL(
                 UsableAfterFatalSuite.class,
-                "anErrorAtAnyCallLosesNothingOfTheState",
-                "Fatal to be thrown"),
-        FAILED_FSYNC(RetriesFsyncSuite.class, "logIsPoisonedByAFailedFsync", "nobody was told"),
+                "stateLosesNoSyncedDataAfterIoError",
+                "FatalException to be thrown"),
+        FAILED_FSYNC(
+                RetriesFsyncSuite.class,
+                "logFailsPermanentlyAfterFsyncFailure",
+                "was not reported"),
         INTERRUPTS(
                 DropsOnInterruptSuite.class,
-                "acknowledgedUnitsSurviveInterruptsOfTheAppender",
-                "is not held"),
+                "acknowledgedAppendsSurviveInterrupts",
+                "is out of range"),
         INSTALL(
                 BuffersSnapshotSuite.class,
-                "aStateLargerThanTheHeapIsInstalled",
-                "the child failed"),
+                "installsSnapshotLargerThanHeap",
+                "the child process failed"),
         COMPOSITION(DropsDeletesSuite.class, "", "I2: ");
 
         private final Class<?> suite;
@@ -144,22 +147,25 @@ class TckSensitivityIT {
     void tckDetectsFaultyBackend(Mutation mutation) {
         Set<String> executed = new ConcurrentSkipListSet<>();
         Set<String> failed = runAndCollectFailures(selector(mutation), executed);
-        assertFalse(executed.isEmpty(), "nothing ran");
+        assertFalse(executed.isEmpty(), "no test was executed");
         assertFalse(failed.isEmpty(), "all of these passed: " + executed);
         assertTrue(
                 failed.stream()
                         .anyMatch(message -> mutation.expectedFailure.matcher(message).find()),
-                "failed for another reason: " + failed);
+                "failed for an unexpected reason: " + failed);
     }
 
-    /** A plugin may hold a state alone, or a log; here it holds neither, and opens none. */
+    /**
+     * A plugin may implement only one part. This one implements neither, so the TCK must not open
+     * anything.
+     */
     @ParameterizedTest
     @ValueSource(classes = {NoPartsFaultSuite.class, NoPartsFullDiskSuite.class})
     void tckSkipsUnimplementedParts(Class<?> suite) {
         Set<String> executed = new ConcurrentSkipListSet<>();
         assertEquals(
                 Set.of(), runAndCollectFailures(DiscoverySelectors.selectClass(suite), executed));
-        assertFalse(executed.isEmpty(), "nothing ran");
+        assertFalse(executed.isEmpty(), "no test was executed");
     }
 
     private static DiscoverySelector selector(Mutation mutation) {
@@ -174,7 +180,7 @@ class TckSensitivityIT {
                 if (method.getName().equals(mutation.testMethod)) return method;
             }
         }
-        throw new AssertionError("no story " + mutation.testMethod);
+        throw new AssertionError("no test method " + mutation.testMethod);
     }
 
     private static Set<String> runAndCollectFailures(
@@ -199,7 +205,7 @@ class TckSensitivityIT {
         return failed;
     }
 
-    // Named so that no build takes them for tests of its own.
+    // These names do not end in Test, so that the build does not run the suites directly.
 
     static final class IgnoresBoundsSuite extends StateStoreContract {
         @Override

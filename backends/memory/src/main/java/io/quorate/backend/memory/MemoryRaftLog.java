@@ -6,17 +6,21 @@ import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A log in the heap; a unit is as durable as it gets when append returns. */
+/**
+ * An in-memory Raft log. Append futures are already complete when they are returned. Thread-safe.
+ */
 final class MemoryRaftLog implements RaftLog {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     // All fields are guarded by this.
     private final ArrayList<LogEntry> entries = new ArrayList<>();
-    private LogIdentity identity;
+    private @Nullable LogIdentity identity;
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
@@ -77,7 +81,7 @@ final class MemoryRaftLog implements RaftLog {
 
     @Override
     public synchronized CompletableFuture<Void> append(
-            List<LogEntry> added, HardState hardStateOrNull) {
+            List<LogEntry> added, @Nullable HardState hardStateOrNull) {
         requireOpen();
         if (!added.isEmpty()) {
             requireContiguous(added);
@@ -168,7 +172,7 @@ final class MemoryRaftLog implements RaftLog {
         for (LogEntry entry : added) {
             if (entry.index() != first++) {
                 throw new IllegalArgumentException(
-                        "entry " + entry.index() + " where " + (first - 1) + " was due");
+                        "expected entry " + (first - 1) + ", but got " + entry.index());
             }
         }
     }
@@ -178,7 +182,7 @@ final class MemoryRaftLog implements RaftLog {
             throw new IllegalArgumentException(
                     "entry "
                             + index
-                            + " is not held; the log holds ("
+                            + " is out of range ("
                             + baseIndex
                             + ", "
                             + (baseIndex + entries.size())
@@ -187,6 +191,6 @@ final class MemoryRaftLog implements RaftLog {
     }
 
     private void requireOpen() {
-        if (closed) throw new StorageException.ClosedException("raft log memory");
+        if (closed) throw new StorageException.ClosedException("in-memory raft log");
     }
 }

@@ -10,12 +10,15 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The state as an immutable {@link Root} that each commit replaces; a view is a reference to one.
+ * An in-memory state store. Each commit replaces an immutable {@link Root}, and a view is a
+ * reference to one.
  */
 final class MemoryStateStore implements StateStore {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -44,7 +47,10 @@ final class MemoryStateStore implements StateStore {
             Root old = currentRoot();
             if (position.index() < old.applied.index()) {
                 throw new IllegalArgumentException(
-                        "commit at index " + position.index() + " after " + old.applied.index());
+                        "cannot commit at index "
+                                + position.index()
+                                + ": already at index "
+                                + old.applied.index());
             }
             root = new Root(position, old.keyspaces.with(batch));
         }
@@ -61,12 +67,12 @@ final class MemoryStateStore implements StateStore {
         currentRoot();
         MemorySnapshotInstaller started = new MemorySnapshotInstaller(position);
         if (!installer.compareAndSet(null, started)) {
-            throw new IllegalStateException("another install is open; close it first");
+            throw new IllegalStateException("another snapshot installer is open; close it first");
         }
         return started;
     }
 
-    /** What the keys and values take in the heap: there is no disk. */
+    /** Returns the approximate heap usage, because this store has no files. */
     @Override
     public long sizeOnDisk() {
         return currentRoot().keyspaces.bytes;
@@ -97,11 +103,11 @@ final class MemoryStateStore implements StateStore {
 
     private Root currentRoot() {
         Root current = root;
-        if (closed) throw new StorageException.ClosedException("state store memory");
+        if (closed) throw new StorageException.ClosedException("in-memory state store");
         return current;
     }
 
-    /** The keyspaces by id. */
+    /** One tree per keyspace, indexed by keyspace ID, and their approximate heap usage. */
     private record KeyspaceTrees(ByteTree<byte[]>[] trees, long bytes) {
         private static final KeyspaceTrees EMPTY = new KeyspaceTrees(emptyTrees(0), 0);
 
@@ -131,7 +137,7 @@ final class MemoryStateStore implements StateStore {
     }
 
     private static final class KeyspaceTreesEditor {
-        /** Object headers and tree slots of one key and value, about. */
+        /** Approximate size of the object headers and tree slots of one entry. */
         private static final int ENTRY_OVERHEAD_BYTES = 48;
 
         private ByteTree<byte[]>[] trees;
@@ -187,7 +193,7 @@ final class MemoryStateStore implements StateStore {
 
     private static final class View implements ReadView {
         private final LogPosition applied;
-        private volatile KeyspaceTrees keyspaces; // null once closed
+        private volatile @Nullable KeyspaceTrees keyspaces; // null once closed
 
         View(Root root) {
             applied = root.applied;
@@ -247,7 +253,7 @@ final class MemoryStateStore implements StateStore {
 
             @Override
             public void close() {
-                // Holds nothing of its own.
+                // The view owns all resources.
             }
         }
     }
@@ -291,7 +297,10 @@ final class MemoryStateStore implements StateStore {
         private void requireAscending(int id, byte[] key) {
             boolean ascends =
                     id > lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) > 0;
-            if (!ascends) throw new IllegalArgumentException("install feed is not ascending");
+            if (!ascends) {
+                throw new IllegalArgumentException(
+                        "keyspace IDs and keys must be in ascending order");
+            }
             lastId = id;
             lastKey = key;
         }

@@ -7,7 +7,7 @@ import io.quorate.spi.storage.StorageProvider;
 
 import java.util.Set;
 
-/** Both halves in the heap: for tests and throw-away servers. Nothing survives a close. */
+/** An in-memory storage backend for tests and ephemeral servers. All data is lost on close. */
 public final class MemoryStorageProvider implements StorageProvider {
     private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 64;
 
@@ -18,7 +18,7 @@ public final class MemoryStorageProvider implements StorageProvider {
 
     @Override
     public String description() {
-        return "log and state in the heap; nothing survives a restart";
+        return "in-memory log and state; nothing survives a restart";
     }
 
     @Override
@@ -41,14 +41,14 @@ public final class MemoryStorageProvider implements StorageProvider {
         return new Capabilities(MAX_ARRAY_BYTES, MAX_ARRAY_BYTES, Long.MAX_VALUE, false, true);
     }
 
-    /** Always a new, empty log: nothing in the directory is read or written. */
+    /** Returns a new, empty log. The directory is not accessed. */
     @Override
     public RaftLog openLog(StorageEnv env) {
         env.settings().rejectUnknown();
         return new MemoryRaftLog();
     }
 
-    /** Always a new, empty state: nothing in the directory is read or written. */
+    /** Returns a new, empty state store. The directory is not accessed. */
     @Override
     public StateStore openState(StorageEnv env) {
         env.settings().rejectUnknown();

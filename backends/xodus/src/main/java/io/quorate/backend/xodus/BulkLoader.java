@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Fills a new environment with a whole state, by many transactions: one alone would have to fit
- * into the heap. Used by one thread, which nobody interrupts.
+ * Loads a complete state into a new environment. It uses many transactions, because a single one
+ * would have to fit on the heap. Must be used by one thread that is never interrupted.
  */
 final class BulkLoader {
     private static final long BATCH_BYTES = 2 << 20;
@@ -48,14 +48,14 @@ final class BulkLoader {
         batchBytes = 0;
     }
 
-    /** Writes the rest and makes it all durable; nothing refers to it yet. */
+    /** Writes the remaining entries and syncs the environment, which is not yet the active one. */
     StateMetadata finish(LogPosition position) {
         flush(position);
         database.sync();
         return meta;
     }
 
-    /** Forgets everything. */
+    /** Closes and deletes the environment. */
     void discard() {
         database.close();
         database.delete();

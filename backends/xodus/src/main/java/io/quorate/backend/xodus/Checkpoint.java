@@ -9,22 +9,23 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * How far the log of an environment is known to be on stable storage, and the checksum of its last
- * file up to there. Xodus itself would take whatever root it finds last, an older one when the
- * newest is damaged; with the mark an acknowledged transaction is there or the open fails.
+ * The durable end of a Xodus log, with the checksum of its last file up to that point; stored in a
+ * {@code .mark} file. On its own, Xodus opens the last valid root that it finds, and so silently
+ * falls back to an older one if the newest is corrupt. With a checkpoint, either all acknowledged
+ * transactions are present or the open fails.
  *
- * <p>A mark file has two slots, written in turn, of two copies each. A copy stands alone in a
- * sector. A torn write can hurt only the slot being written, so the one before it is still there; a
- * damaged copy leaves the other copy of its slot.
+ * <p>The file has two slots that are written alternately. Each slot holds two copies in separate
+ * sectors. A torn write can affect only the slot being written, which leaves the previous
+ * checkpoint intact, and a corrupt copy leaves the other copy in its slot.
  *
- * @param sequence counts the marks of an environment from 1
- * @param fileBytes size of the environment's files, fixed for its life
- * @param pageBytes size of its pages, likewise
- * @param highAddress end of what is durable, in bytes since the environment began
- * @param tailCrc checksum of the page checksums of the file that holds {@code highAddress}
- * @param fullFiles number of complete files before that one. Garbage collection leaves gaps between
- *     their addresses, so only this count shows that one is missing. Stored behind the record with
- *     a checksum of its own; 0 in marks that were written without it
+ * @param sequence the number of this checkpoint, starting at 1
+ * @param fileBytes the size of the environment's log files, which never changes
+ * @param pageBytes the page size, which never changes
+ * @param highAddress the durable end of the log, in bytes from its beginning
+ * @param tailCrc the checksum of the page checksums of the file that contains {@code highAddress}
+ * @param fullFiles the number of complete files before that one. Garbage collection leaves gaps
+ *     between file addresses, so only this count reveals a missing file. It follows the record with
+ *     its own checksum, and is 0 in checkpoints that were written without it
  */
 record Checkpoint(
         long sequence,
@@ -44,12 +45,12 @@ record Checkpoint(
                 sequence + 1, fileBytes, pageBytes, newHighAddress, newTailCrc, newFullFiles);
     }
 
-    /** Where its slot begins. */
+    /** Returns the file offset of this checkpoint's slot. */
     long slotOffset() {
         return (sequence & 1) * 2 * SECTOR_BYTES;
     }
 
-    /** Both copies of its slot. */
+    /** Returns the content of the slot: two copies of this checkpoint. */
     ByteBuffer encodeSlot() {
         ByteBuffer slot = ByteBuffer.allocate(2 * SECTOR_BYTES);
         for (int copy = 0; copy < 2; copy++) {
@@ -64,10 +65,10 @@ record Checkpoint(
     }
 
     /**
-     * The latest mark of a file.
+     * Reads the latest checkpoint of a file.
      *
-     * @throws StorageException.CorruptionException when there is none, or when the file is
-     *     truncated and may have lost the latest
+     * @throws StorageException.CorruptionException if there is no valid checkpoint, or if the file
+     *     is truncated and may have lost the latest one
      */
     static Checkpoint read(FileIo.Channel channel, Path path) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
@@ -81,7 +82,7 @@ record Checkpoint(
         }
         if (latest == null || !latest.isValid() || bytes.hasRemaining()) {
             throw new StorageException.CorruptionException(
-                    path + " is damaged; restore the member from its peers or from a backup", null);
+                    path + " is corrupt; restore the member from its peers or from a backup", null);
         }
         return latest;
     }

@@ -3,6 +3,8 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -10,14 +12,14 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * One file of an environment with a checksum for each of its pages. While the file grows the
- * checksums are in the heap; when it is full they are written behind its pages, and read back when
- * the first page is. A length here is what counts of the file: bytes beyond it are leftovers.
+ * A Xodus log file with a checksum for each page. While the file grows, the checksums are kept on
+ * the heap. Once it is full, they are written after the last page, and are loaded lazily on the
+ * first read. Bytes on disk beyond {@link #length()} are stale.
  *
- * <p>What Xodus appends goes to the heap first, and from there to the disk by {@link #flush}, so
- * that an append cannot fail: Xodus 2.0.1 does not survive a write that finds no space.
+ * <p>Appends go to a heap buffer, which {@link #flush} writes to disk, so an append cannot fail.
+ * This is necessary because Xodus 2.0.1 cannot recover from a write that fails on a full disk.
  *
- * <p>One thread appends, under Xodus' commit lock; one at a time drains; any thread reads.
+ * <p>Appends are serialized by Xodus's commit lock, and flushes by the caller. Any thread may read.
  */
 final class ChecksummedFile {
     private final FileIo io;
@@ -25,21 +27,22 @@ final class ChecksummedFile {
     private final long fileBytes;
     private final int pageBytes;
 
-    private volatile FileIo.Channel channel; // null until the file is made, by the first drain
+    private volatile FileIo.@Nullable Channel
+            channel; // null until the first flush creates the file
 
-    /** Written before the length that covers them; null while a full file has not been read. */
-    private volatile int[] pageCrcs;
+    /** Updated before {@link #length}. Null for a full file that has not been read yet. */
+    private volatile int @Nullable [] pageCrcs;
 
     private volatile long length;
 
     // Guarded by this.
-    private CRC32C lastPageCrc = new CRC32C(); // of the page that is growing
-    private byte[] writeBuffer = new byte[0]; // the bytes [drained, length), and room for more
+    private CRC32C lastPageCrc = new CRC32C(); // of the last, incomplete page
+    private byte[] writeBuffer = new byte[0]; // holds the bytes in [flushedBytes, length)
     private long flushedBytes;
 
-    private boolean sealed; // whether the checksums are on disk; of the thread that drains
+    private boolean sealed; // whether the checksums are on disk; confined to the flushing thread
 
-    private boolean truncated; // set only while the file is opened
+    private boolean truncated; // set only while opening the file
 
     private ChecksummedFile(FileIo io, Path path, long fileBytes, int pageBytes) {
         this.io = io;
@@ -48,14 +51,14 @@ final class ChecksummedFile {
         this.pageBytes = pageBytes;
     }
 
-    /** A new file, which is not made yet. */
+    /** Returns a new, empty file. It is created on disk by the first flush. */
     static ChecksummedFile create(FileIo io, Path path, long fileBytes, int pageBytes) {
         ChecksummedFile file = new ChecksummedFile(io, path, fileBytes, pageBytes);
         file.pageCrcs = new int[(int) (fileBytes / pageBytes)];
         return file;
     }
 
-    /** A file that was full when the mark was made. */
+    /** Opens a file that was full at the last checkpoint. */
     static ChecksummedFile openFull(FileIo io, Path path, long fileBytes, int pageBytes)
             throws IOException {
         ChecksummedFile file = new ChecksummedFile(io, path, fileBytes, pageBytes);
@@ -68,9 +71,9 @@ final class ChecksummedFile {
     }
 
     /**
-     * The file that a mark ends in.
+     * Opens the file in which the last checkpoint ends.
      *
-     * @throws StorageException.CorruptionException when it does not have the mark's checksum
+     * @throws StorageException.CorruptionException if it does not match the checkpoint's checksum
      */
     static ChecksummedFile openTail(
             FileIo io, Path path, long fileBytes, int pageBytes, long length, int tailCrc)
@@ -96,10 +99,10 @@ final class ChecksummedFile {
         }
         if (tailCrc() != tailCrc) throw corrupt("[0, " + newLength + ")");
         sealed = isFull();
-        if (sealed && channel.size() < sealedBytes()) throw corrupt("its table of checksums");
+        if (sealed && channel.size() < sealedBytes()) throw corrupt("its checksum table");
     }
 
-    /** Returns the size of a full file with its table of checksums. */
+    /** Returns the size of a full file, including its checksum table. */
     private long sealedBytes() {
         return fileBytes + 4 * (fileBytes / pageBytes) + 4;
     }
@@ -143,16 +146,16 @@ final class ChecksummedFile {
         }
     }
 
-    /** Bytes that are in the heap only. */
+    /** Returns the number of buffered bytes. */
     synchronized long unflushedBytes() {
         return length - flushedBytes;
     }
 
     /**
-     * Writes what is in the heap, and the checksums of a full file, which it forces too. After an
-     * exception it can be called again.
+     * Writes the buffered bytes. If the file is full, also writes the checksum table and syncs. May
+     * be retried after an exception.
      *
-     * @return whether nothing will follow: the file is full
+     * @return whether the file is full and completely written
      */
     boolean flush() throws IOException {
         if (channel == null) channel = createFile();
@@ -164,7 +167,7 @@ final class ChecksummedFile {
             count = (int) (length - flushedBytes);
             bytes = writeBuffer;
         }
-        // Appends meanwhile go behind count, or into another array.
+        // Concurrent appends go after count, or into a new array.
         if (count > 0) channel.write(ByteBuffer.wrap(bytes, 0, count), fileOffset);
         synchronized (this) {
             flushedBytes += count;
@@ -184,7 +187,7 @@ final class ChecksummedFile {
     }
 
     private FileIo.Channel createFile() throws IOException {
-        // What was written after the last mark before a crash, or before a full disk.
+        // An existing file was written after the last checkpoint, before a crash or a full disk.
         if (io.exists(path)) io.delete(path);
         FileIo.Channel created = io.open(path, FileIo.Mode.CREATE_NEW);
         try {
@@ -207,7 +210,7 @@ final class ChecksummedFile {
         channel.sync(false);
     }
 
-    /** Checksum of the page checksums up to the length. */
+    /** Returns the checksum of all page checksums up to the current length. */
     synchronized int tailCrc() throws IOException {
         int[] crcs = crcs();
         ByteBuffer table = ByteBuffer.allocate(4 * pages());
@@ -220,9 +223,10 @@ final class ChecksummedFile {
     }
 
     /**
-     * Reads up to {@code count} bytes at a position, each page checked as a whole.
+     * Reads up to {@code count} bytes at {@code position}, and verifies the checksum of every page
+     * involved.
      *
-     * @return how many bytes there were
+     * @return the number of bytes read
      */
     int read(byte[] output, long position, int offset, int count) throws IOException {
         int total = (int) Math.min(count, length - position);
@@ -251,7 +255,7 @@ final class ChecksummedFile {
             verifyChecksum(output, offset, pageBytes, expected, position);
             return;
         }
-        synchronized (this) { // the page that is growing
+        synchronized (this) { // the last, incomplete page
             int count = (int) Math.min(pageBytes, length - position);
             readFully(output, offset, position, count);
             verifyChecksum(output, offset, count, pageCrcs[page], position);
@@ -261,7 +265,7 @@ final class ChecksummedFile {
     private void verifyChecksum(byte[] bytes, int offset, int count, int expected, long position) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, offset, count);
-        if ((int) crc.getValue() != expected) throw corrupt("the page at " + position);
+        if ((int) crc.getValue() != expected) throw corrupt("the page at offset " + position);
     }
 
     private int[] crcs() throws IOException {
@@ -280,11 +284,11 @@ final class ChecksummedFile {
         ByteBuffer bytes = ByteBuffer.wrap(table);
         int[] crcs = new int[pages];
         for (int i = 0; i < pages; i++) crcs[i] = bytes.getInt();
-        if (bytes.getInt() != crcOf(table, 4 * pages)) throw corrupt("its table of checksums");
+        if (bytes.getInt() != crcOf(table, 4 * pages)) throw corrupt("its checksum table");
         return crcs;
     }
 
-    /** Reads and checks everything. */
+    /** Reads all pages and verifies their checksums. */
     void verify() throws IOException {
         byte[] page = new byte[pageBytes];
         for (long fileOffset = 0; fileOffset < length; fileOffset += pageBytes) {
@@ -305,7 +309,7 @@ final class ChecksummedFile {
         ByteBuffer buffer = ByteBuffer.wrap(target, offset, fromDisk);
         while (buffer.hasRemaining()) {
             int bytesRead = channel.read(buffer, position + buffer.position() - offset);
-            if (bytesRead < 0) throw corrupt("its end is missing from " + position + " on;");
+            if (bytesRead < 0) throw corrupt("the truncated data from offset " + position);
         }
     }
 
@@ -314,7 +318,7 @@ final class ChecksummedFile {
                 path
                         + ": "
                         + region
-                        + " is damaged; restore the member from its peers or from a backup",
+                        + " is corrupt; restore the member from its peers or from a backup",
                 null);
     }
 
@@ -328,7 +332,7 @@ final class ChecksummedFile {
         if (channel != null) channel.close();
     }
 
-    /** Closes the file and removes it. */
+    /** Closes and deletes the file. */
     void delete() throws IOException {
         if (channel == null) return;
         channel.close();

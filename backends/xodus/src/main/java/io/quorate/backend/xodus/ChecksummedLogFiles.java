@@ -8,6 +8,8 @@ import jetbrains.exodus.io.DataReader;
 import jetbrains.exodus.io.DataWriter;
 import jetbrains.exodus.io.RemoveBlockType;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,25 +20,27 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The files of one Xodus environment, in place of Xodus' own reader and writer, which know no
- * checksums, swallow a failed fsync when a thread was interrupted, and go on after any other. Laws:
+ * The log files of one Xodus environment. This class replaces Xodus's own reader and writer, which
+ * have no checksums, swallow an fsync failure on an interrupted thread, and continue after any
+ * other fsync failure. It maintains these invariants:
  *
  * <ul>
- *   <li>No byte is handed to Xodus whose page has another checksum than when it was written.
- *   <li>After an open the log ends where the last {@link Checkpoint} says: what was written behind
- *       it was never acknowledged, what stands before it is all there.
- *   <li>A file that Xodus removes stays until the transaction that moved its content is under the
- *       mark.
- *   <li>A write of Xodus goes to the heap, from where {@link #flush} brings it to the disk. So a
- *       full disk is met between transactions and not inside, which Xodus does not survive.
- *   <li>A failed write or force other than for want of space poisons: nothing succeeds after it.
+ *   <li>Xodus never receives data from a page whose checksum does not match.
+ *   <li>After opening, the log ends exactly at the last {@link Checkpoint}. Data after it was never
+ *       acknowledged, and data before it is complete.
+ *   <li>A file that Xodus removes is kept until a checkpoint covers the transaction that moved its
+ *       content.
+ *   <li>Writes by Xodus go to a heap buffer, which {@link #flush} writes to disk. A full disk is
+ *       therefore detected between transactions; Xodus cannot recover from one inside a
+ *       transaction.
+ *   <li>Any write or fsync failure other than a full disk is permanent.
  * </ul>
  *
- * <p>Xodus writes, syncs and removes under its commit lock, so from one thread at a time; any
- * thread reads.
+ * <p>Xodus writes, syncs and removes files under its commit lock, so from one thread at a time. Any
+ * thread may read.
  */
 final class ChecksummedLogFiles implements DataReader, DataWriter {
-    /** Bytes that may wait in the heap before a transaction is over. */
+    /** Buffered bytes above which a flush starts before the transaction ends. */
     private static final long MAX_BUFFERED_BYTES = 1 << 20;
 
     private final FileIo io;
@@ -50,21 +54,22 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private volatile Checkpoint checkpoint;
 
     // Guarded by Xodus' commit lock.
-    private ChecksummedFile current; // null when no file is open for appending
+    private @Nullable ChecksummedFile current; // null when no file is open for appending
     private long currentAddress;
 
-    private Thread checkpointThread; // guarded by markLock, read under the commit lock
-    private LogCapture capture;
+    private @Nullable Thread
+            checkpointThread; // guarded by checkpointLock; read under the commit lock
+    private @Nullable LogCapture capture;
     private final Object checkpointLock = new Object();
     private final List<ChecksummedFile> garbage = new ArrayList<>(); // guarded by itself
 
-    /** Held by the thread that drains; the queue is in order of address, its last file may grow. */
+    /** Held while flushing. The queue is in address order, and its last file may still grow. */
     private final ReentrantLock flushLock = new ReentrantLock();
 
     private final ConcurrentLinkedDeque<ChecksummedFile> unflushed = new ConcurrentLinkedDeque<>();
     private volatile boolean closing;
 
-    /** The log as it stood between two transactions. */
+    /** The state of the log between two transactions. */
     private record LogCapture(
             long highAddress,
             ChecksummedFile tail,
@@ -96,10 +101,10 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     /**
-     * Makes a new environment's mark; its files follow as Xodus writes.
+     * Creates the checkpoint file of a new environment. Log files are created as Xodus writes.
      *
-     * @param prefix what the names of its files begin with
-     * @param failureLatch after which nothing succeeds any more
+     * @param prefix the file name prefix of the environment
+     * @param failureLatch records the first permanent failure
      */
     static ChecksummedLogFiles create(
             FileIo io,
@@ -123,7 +128,10 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    /** Opens an environment's files as of its mark, and removes what was written after it. */
+    /**
+     * Opens an environment's files as of its last checkpoint, and deletes files that were created
+     * after it.
+     */
     static ChecksummedLogFiles open(
             FileIo io, Path directory, String prefix, FailureLatch failureLatch)
             throws IOException {
@@ -133,7 +141,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         ChecksummedLogFiles files = null;
         try {
             Checkpoint checkpoint = Checkpoint.read(channel, checkpointPath);
-            // It may stand in the page cache only, where a killed process left it.
+            // A killed process may have left the checkpoint in the page cache only.
             channel.sync(false);
             files =
                     new ChecksummedLogFiles(
@@ -198,14 +206,14 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
                 problem + "; restore the member from its peers or from a backup", null);
     }
 
-    /** The file that the byte before {@code highAddress} is in. */
+    /** Returns the address of the file that contains the last byte before {@code highAddress}. */
     private long tailAddress(long highAddress) {
         return highAddress == 0
                 ? 0
                 : (highAddress - 1) / checkpoint.fileBytes() * checkpoint.fileBytes();
     }
 
-    /** Where a file's content stands in the log; -1 for files that are not this environment's. */
+    /** Returns the log address of a file, or -1 if it is not a log file of this environment. */
     private long address(Path path) {
         String name = path.getFileName().toString();
         if (!name.startsWith(prefix + "-") || !name.endsWith(".xd")) return -1;
@@ -217,7 +225,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return checkpoint;
     }
 
-    /** Throws what poisoned these files, if something did. */
+    /** Throws the permanent failure, if one has occurred. */
     void requireUsable() {
         failureLatch.throwIfFailed();
     }
@@ -237,15 +245,14 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return failureLatch.markFailed(exception);
     }
 
-    // ---- the mark ----
+    // ---- checkpoints ----
 
     /**
-     * Makes durable all transactions committed so far. Called by one thread at a time, one that
-     * nobody interrupts.
+     * Makes all committed transactions durable and writes a checkpoint. Calls must be serialized,
+     * and the calling thread must not be interrupted.
      *
-     * @param sync has Xodus call {@link #sync()} between two transactions
-     * @throws StorageException.NoSpaceException when the mark could not be written; a later call
-     *     tries again
+     * @param sync makes Xodus call {@link #sync()} between two transactions
+     * @throws StorageException.NoSpaceException if the disk is full; a later call retries
      */
     void makeDurable(Runnable sync) {
         requireUsable();
@@ -274,13 +281,14 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             }
             deleteGarbage(captured.garbage);
         } catch (IOException e) {
-            throw translate("cannot make the environment in " + directory + " durable", e);
+            throw translate("cannot sync the Xodus environment in " + directory, e);
         }
     }
 
     /**
-     * Xodus asks for durability at the end of a file, amid a transaction, and before it removes
-     * files; {@link #makeDurable} has it called between transactions.
+     * Captures the log state if called through {@link #makeDurable}, which happens between
+     * transactions. Other calls are ignored: Xodus also syncs at the end of a file, in the middle
+     * of a transaction, and before it removes files.
      */
     @Override
     public void sync() {
@@ -295,7 +303,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private LogCapture captureLog() {
         synchronized (garbage) {
             Map.Entry<Long, ChecksummedFile> last = files.lastEntry();
-            // A transaction that was taken back may leave an empty file at the end.
+            // An aborted transaction may leave an empty file at the end.
             if (last != null && last.getValue().length() == 0) {
                 last = files.lowerEntry(last.getKey());
             }
@@ -314,12 +322,12 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    /** Where the log ends, between two transactions. */
+    /** Returns the end address of the log. Must be called between transactions. */
     long highAddress() {
         return captureLog().highAddress;
     }
 
-    /** Garbage need not be written, unless a mark that is being made still refers to it. */
+    /** Drops the buffered data of files that the new checkpoint no longer refers to. */
     private void skipFlush(List<ChecksummedFile> obsolete) {
         if (obsolete.isEmpty()) return;
         flushLock.lock();
@@ -331,8 +339,8 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     /**
-     * Deletes the files that were garbage when the mark was captured. A file that was removed later
-     * must stay: the transaction that moved its content may lie behind the mark.
+     * Deletes the files that were garbage when the checkpoint was captured. A file that was removed
+     * later must stay, because the checkpoint may not cover the transaction that moved its content.
      */
     private void deleteGarbage(List<ChecksummedFile> obsolete) throws IOException {
         if (obsolete.isEmpty()) return;
@@ -344,17 +352,16 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     /**
-     * Brings to the disk what waits in the heap.
+     * Writes all buffered data to disk.
      *
-     * @throws StorageException.NoSpaceException when there is no space for it; a later call tries
-     *     again
+     * @throws StorageException.NoSpaceException if the disk is full; a later call retries
      */
     void flush() {
         requireUsable();
         try {
             flushAll();
         } catch (IOException e) {
-            throw translate("cannot write the environment in " + directory, e);
+            throw translate("cannot write the Xodus environment in " + directory, e);
         }
     }
 
@@ -362,7 +369,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         flushLock.lock();
         try {
             for (ChecksummedFile file = unflushed.peek(); file != null; file = unflushed.peek()) {
-                if (!file.flush()) return; // the last one, which goes on growing
+                if (!file.flush()) return; // the last file, which is still growing
                 unflushed.remove();
             }
         } finally {
@@ -370,23 +377,23 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    /** The same, but what finds no space goes on waiting. */
+    /** Like {@link #flush}, but keeps the data buffered if the disk is full. */
     void tryFlush() {
         try {
             flush();
         } catch (StorageException.NoSpaceException e) {
-            // The next transaction is refused, or the next force fails, unless there is space then.
+            // If the disk is still full then, the next transaction or sync fails.
         }
     }
 
-    /** Bytes that wait in the heap. */
+    /** Returns the number of buffered bytes. */
     long unflushedBytes() {
         long sum = 0;
         for (ChecksummedFile file : unflushed) sum += file.unflushedBytes();
         return sum;
     }
 
-    // ---- what Xodus calls ----
+    // ---- DataReader and DataWriter, called by Xodus ----
 
     @Override
     public boolean isOpen() {
@@ -425,17 +432,17 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     /**
-     * Xodus cuts its log when it opens and does not find its newest root, and when a transaction
-     * failed amid its writes. The first is damage; after the second its image in the heap is not to
-     * be trusted.
+     * Fails the store when Xodus tries to truncate its log. Xodus does that if it cannot find its
+     * newest root on open, which means corruption, or if a transaction failed partway through its
+     * writes, after which its in-memory state cannot be trusted.
      */
     private StorageException inconsistentLog(long address) {
         return markFailed(
                 new StorageException.CorruptionException(
-                        "Xodus finds "
+                        "Xodus found "
                                 + path(address)
-                                + " inconsistent; restart this member, and if that does not help"
-                                + " restore it from its peers or from a backup",
+                                + " to be inconsistent; restart this member, and if that does not"
+                                + " help, restore it from its peers or from a backup",
                         null));
     }
 
@@ -449,31 +456,38 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    /** Whether files wait for the next mark to be deleted. */
+    /** Returns whether any files are waiting to be deleted after the next checkpoint. */
     boolean hasGarbage() {
         synchronized (garbage) {
             return !garbage.isEmpty();
         }
     }
 
-    /** Ends the appending to the current file. Readers go on. */
+    /** Stops appending to the current file. Reads are not affected. */
     @Override
     public void close() {
         current = null;
     }
 
-    /** Each new file has its directory forced as it is made. */
+    /** Does nothing, because the directory is synced whenever a file is created. */
     @Override
     public void syncDirectory() {}
 
-    /** Only asked for when Xodus would rather lose a damaged log, which it is told not to. */
+    /**
+     * Always fails. Xodus calls this only to discard a corrupt log, which our configuration
+     * disables.
+     */
     @Override
     public void clear() {
         throw new StorageException.CorruptionException(
-                "Xodus finds the log in " + directory + " inconsistent; restore the member", null);
+                "Xodus found the log in " + directory + " to be inconsistent; restore the member",
+                null);
     }
 
-    /** The directory is locked by the code that opened these files. */
+    /**
+     * Always succeeds, because the caller of {@link #open} or {@link #create} holds the directory
+     * lock.
+     */
     @Override
     public boolean lock(long timeoutMillis) {
         return true;
@@ -507,30 +521,33 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return blocks;
     }
 
-    // ---- the whole ----
+    // ---- maintenance and shutdown ----
 
-    /** Bytes in files, with their checksums. */
+    /** Returns the size of the log files and the checkpoint file. */
     long sizeOnDisk() {
         long sum = Checkpoint.FILE_BYTES;
         for (ChecksummedFile file : files.values()) sum += file.length();
         return sum;
     }
 
-    /** Reads all files and checks them. */
+    /** Reads all files and verifies their checksums. */
     void verify() {
         try {
             for (ChecksummedFile file : files.values()) file.verify();
         } catch (IOException e) {
-            throw translate("cannot read the environment in " + directory, e);
+            throw translate("cannot read the Xodus environment in " + directory, e);
         }
     }
 
-    /** From here on Xodus closes, and what is not durable is given up. */
+    /**
+     * Signals that Xodus is about to close. Later syncs are ignored, so data that is not yet
+     * durable is discarded.
+     */
     void beginClose() {
         closing = true;
     }
 
-    /** Closes all files, after Xodus has closed. */
+    /** Closes all files. Must be called after Xodus has closed. */
     void closeAll() {
         try {
             for (ChecksummedFile file : files.values()) file.close();
@@ -539,11 +556,11 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             }
             checkpointChannel.close();
         } catch (IOException e) {
-            throw translate("cannot close the environment in " + directory, e);
+            throw translate("cannot close the Xodus environment in " + directory, e);
         }
     }
 
-    /** Removes the files of an environment that nothing refers to. */
+    /** Deletes the files of an environment that is no longer referenced. */
     static void delete(FileIo io, Path directory, String prefix) throws IOException {
         for (Path path : io.list(directory)) {
             String name = path.getFileName().toString();

@@ -13,9 +13,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Values of any length in a store whose values must fit into one file of the environment. A short
- * value stands behind a tag byte; of a long one stands a reference, and its pieces are in a store
- * of their own. Stateless: the owner of a long value names it, and never gives a name twice.
+ * Stores values of any size in Xodus, where a value must fit into one log file. A small value is
+ * stored inline after a tag byte. A large one is stored as a reference to chunks in a separate
+ * store. The caller assigns each large value a blob ID, which must be unique among the stored
+ * values.
  */
 final class ChunkedValues {
     private static final byte INLINE = 0;
@@ -35,9 +36,9 @@ final class ChunkedValues {
     }
 
     /**
-     * What to store for a value, whose pieces are stored if it is long.
+     * Returns the stored form of a value, and writes its chunks if it is large.
      *
-     * @param blobId used for long values only
+     * @param blobId used only for large values
      */
     ByteIterable encode(Transaction transaction, byte[] value, long blobId) {
         if (!isChunked(value)) {
@@ -68,7 +69,7 @@ final class ChunkedValues {
             ByteIterable chunk = blobs.get(transaction, key(blobId, chunkIndex));
             if (chunk == null) {
                 throw new StorageException.CorruptionException(
-                        "a long value lacks its pieces", null);
+                        "a chunk of a large value is missing", null);
             }
             byte[] chunkData = bytes(chunk);
             System.arraycopy(chunkData, 0, value, offset, chunkData.length);
@@ -77,26 +78,27 @@ final class ChunkedValues {
         return value;
     }
 
-    /** The first bytes of a value, which has that many. */
+    /** Returns the first {@code count} bytes of a value, which must be at least that long. */
     byte[] prefix(Transaction transaction, ByteIterable stored, int count) {
         byte[] bytes = stored.getBytesUnsafe();
         if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, 1 + count);
         long blobId = ByteBuffer.wrap(bytes).getLong(5);
         ByteIterable chunk = blobs.get(transaction, key(blobId, 0));
         if (chunk == null) {
-            throw new StorageException.CorruptionException("a long value lacks its pieces", null);
+            throw new StorageException.CorruptionException(
+                    "a chunk of a large value is missing", null);
         }
         return Arrays.copyOf(chunk.getBytesUnsafe(), count);
     }
 
-    /** Length of the value behind what is stored. */
+    /** Returns the length of a value, given its stored form. */
     int length(ByteIterable stored) {
         byte[] bytes = stored.getBytesUnsafe();
         if (bytes[0] == INLINE) return stored.getLength() - 1;
         return ByteBuffer.wrap(bytes, 1, 4).getInt();
     }
 
-    /** Removes the pieces of a value that is replaced or deleted. */
+    /** Deletes the chunks of a value that is being replaced or deleted. */
     void deleteChunks(Transaction transaction, ByteIterable stored) {
         byte[] bytes = stored.getBytesUnsafe();
         if (bytes[0] == INLINE) return;

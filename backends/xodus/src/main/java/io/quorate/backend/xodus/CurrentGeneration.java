@@ -13,23 +13,24 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * Which environment of a directory counts: the file {@code CURRENT} names it, and replacing that
- * file is what makes an install or a defragmentation happen, at once and for good. What belongs to
- * any other generation is a leftover.
+ * The {@code CURRENT} file, which names the active environment of a directory. Replacing it
+ * atomically is the commit point of a snapshot install or a defragmentation. Files of other
+ * generations are deleted at open.
  */
 final class CurrentGeneration {
     private static final String FILE_NAME = "CURRENT";
     private static final int FILE_BYTES = 8 + 8 + 4;
     private static final long MAGIC = 0x7175_6f72_786f_6447L;
 
-    /** Marks that an environment has before anything in it was acknowledged. */
+    /** Number of checkpoints that an environment has before it acknowledges any data. */
     private static final long CHECKPOINTS_AT_CREATION = 2;
 
     private CurrentGeneration() {}
 
     /**
-     * Opens the current environment of a directory, or makes the first, and tidies up. The stamp of
-     * a new directory is written last: where it exists, a missing {@code CURRENT} is corruption.
+     * Opens the active environment of a directory, or creates the first one, and deletes stale
+     * files. A new directory gets its format marker last, so if the marker exists, a missing {@code
+     * CURRENT} means corruption.
      */
     static XodusDatabase openCurrent(
             StorageEnv env, StorageProvider.Part part, XodusSettings settings, FailureLatch failure)
@@ -52,7 +53,7 @@ final class CurrentGeneration {
                             + " is missing; restore the member from its peers or from a backup",
                     null);
         }
-        // Data files go first, so that a crash never leaves one without its mark.
+        // Delete data files first, so that a crash never leaves one without its checkpoint file.
         for (Path path : io.list(directory)) if (isDataFile(path)) io.delete(path);
         io.syncDirectory(directory);
         deleteOtherGenerations(io, directory, 0);
@@ -67,7 +68,7 @@ final class CurrentGeneration {
         }
     }
 
-    /** Makes another environment the current one, durable on return. */
+    /** Makes a generation the active one. The change is durable on return. */
     static void write(FileIo io, Path directory, long generation) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(MAGIC).putLong(generation);
         bytes.putInt(crc(bytes.array())).rewind();
@@ -93,7 +94,7 @@ final class CurrentGeneration {
                         && bytes.getInt(16) == crc(bytes.array());
         if (!valid) {
             throw new StorageException.CorruptionException(
-                    path + " is damaged; restore the member from its peers or from a backup", null);
+                    path + " is corrupt; restore the member from its peers or from a backup", null);
         }
         return bytes.getLong(8);
     }
@@ -104,7 +105,10 @@ final class CurrentGeneration {
         return (int) crc.getValue();
     }
 
-    /** Returns whether a directory holds more than a crash during its creation can leave. */
+    /**
+     * Returns whether a directory holds more data than a crash during its creation can leave
+     * behind.
+     */
     private static boolean holdsData(FileIo io, Path directory) throws IOException {
         long checkpoints = 0;
         boolean dataFiles = false;
@@ -114,7 +118,7 @@ final class CurrentGeneration {
             try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
                 checkpoints = Math.max(checkpoints, Checkpoint.read(channel, path).sequence());
             } catch (StorageException.CorruptionException e) {
-                // Cut short in its first write, which precedes all data files.
+                // The first write of the checkpoint file was torn; it precedes all data files.
             }
         }
         return checkpoints > CHECKPOINTS_AT_CREATION || checkpoints == 0 && dataFiles;

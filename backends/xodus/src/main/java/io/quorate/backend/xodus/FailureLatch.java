@@ -6,8 +6,8 @@ import io.quorate.spi.storage.StorageException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The first failure of a store that is final: nothing succeeds after it, neither in the store nor
- * in any of its environments, which all share this. Safe for any thread.
+ * Records the first permanent failure of a store. The store and all its environments share one
+ * instance, so every operation fails afterwards. Thread-safe.
  */
 final class FailureLatch {
     private final StorageEnv env;
@@ -17,7 +17,7 @@ final class FailureLatch {
         this.env = env;
     }
 
-    /** Reports a final failure, unless there was one; returns the first. */
+    /** Records and reports a failure if it is the first. Returns the first failure. */
     StorageException markFailed(StorageException failure) {
         if (firstFailure.compareAndSet(null, failure)) env.reportFailure(failure);
         return firstFailure.get();
@@ -27,7 +27,7 @@ final class FailureLatch {
         return firstFailure.get() != null;
     }
 
-    /** Throws the failure, if there was one. */
+    /** Throws the recorded failure, if there is one. */
     void throwIfFailed() {
         StorageException failure = firstFailure.get();
         if (failure != null) throw failure;

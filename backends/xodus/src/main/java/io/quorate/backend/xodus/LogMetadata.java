@@ -4,12 +4,14 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 
 /**
- * What a log holds after a unit, without the payloads. Immutable.
+ * The immutable state of a Raft log, without the entry payloads.
  *
- * @param identity null when none was given
+ * @param identity null if the log is not initialized
  */
 record LogMetadata(
         long baseIndex,
@@ -21,7 +23,7 @@ record LogMetadata(
     static final LogMetadata EMPTY =
             new LogMetadata(0, 0, 0, TermRuns.EMPTY, HardState.EMPTY, null);
 
-    LogMetadata append(List<LogEntry> entries, HardState state) {
+    LogMetadata append(List<LogEntry> entries, @Nullable HardState state) {
         TermRuns newTerms = terms;
         for (LogEntry entry : entries) newTerms = newTerms.with(entry.index(), entry.term());
         return new LogMetadata(
@@ -33,7 +35,7 @@ record LogMetadata(
                 identity);
     }
 
-    /** An index at or below the base changes nothing. */
+    /** Returns the state after a compaction. An index at or below the base index has no effect. */
     LogMetadata compact(long index, long term) {
         if (index <= baseIndex) return this;
         return new LogMetadata(

@@ -18,15 +18,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A log as rows of an environment: an entry under its index, and base, hard state and identity in
- * the store {@code meta}.
+ * The mapping of a Raft log to Xodus records. Entries are keyed by index in the {@code data} store.
+ * The base index, hard state and identity are in the {@code meta} store.
  */
 final class LogRecords {
     private static final ByteIterable BASE = iterable(new byte[] {2});
     private static final ByteIterable HARD_STATE = iterable(new byte[] {3});
     private static final ByteIterable IDENTITY = iterable(new byte[] {4});
 
-    /** Term and type before the payload. */
+    /** Size of the term and type that precede the payload. */
     private static final int HEADER_BYTES = 8 + 1;
 
     private LogRecords() {}
@@ -91,7 +91,7 @@ final class LogRecords {
         return value == null ? null : ByteBuffer.wrap(bytes(value));
     }
 
-    /** The log as the environment has it. */
+    /** Loads the log's metadata, which requires a scan of all entries. */
     static LogMetadata load(XodusDatabase database, Transaction transaction) {
         ByteBuffer base = get(database, transaction, BASE);
         ByteBuffer state = get(database, transaction, HARD_STATE);
@@ -136,7 +136,7 @@ final class LogRecords {
                 metadata.identity());
     }
 
-    /** Entries [from, toExclusive) up to {@code maxBytes} of payload, at least one. */
+    /** Reads the entries in [from, to) up to {@code maxBytes} of payload, and at least one. */
     static List<LogEntry> read(
             XodusDatabase database, Transaction transaction, long from, long to, long maxBytes) {
         List<LogEntry> entries = new ArrayList<>();

@@ -5,11 +5,11 @@ import io.quorate.spi.storage.LogPosition;
 import jetbrains.exodus.env.Transaction;
 
 /**
- * A read transaction of one view, and of the next one when no commit came in between: to begin one
- * costs as much as a read. Its trees are not safe for threads.
+ * The Xodus read transaction behind a view. If no commit intervenes, it is reused for the next
+ * view, because beginning one costs as much as a read. Not thread-safe.
  *
- * @param commitNumber number of the last commit that it is sure to show
- * @param release lets the transaction go, and with it what only it shows
+ * @param commitNumber the last commit that it is guaranteed to include
+ * @param release ends the transaction and frees the data that only it can see
  */
 record ReadSnapshot(
         XodusDatabase database,

@@ -11,11 +11,11 @@ import jetbrains.exodus.env.Transaction;
 import java.nio.ByteBuffer;
 
 /**
- * What is committed together with each batch.
+ * The metadata that is committed atomically with each batch.
  *
- * @param applied the batch's position
- * @param liveBytes length of all keys and values
- * @param nextBlobId name of the next long value
+ * @param applied the log position of the batch
+ * @param liveBytes the total size of all keys and values
+ * @param nextBlobId the ID for the next chunked value
  */
 record StateMetadata(LogPosition applied, long liveBytes, long nextBlobId) {
     static final StateMetadata EMPTY = new StateMetadata(LogPosition.NONE, 0, 1);

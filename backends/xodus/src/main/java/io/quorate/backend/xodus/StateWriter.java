@@ -10,10 +10,12 @@ import jetbrains.exodus.ByteIterable;
 import jetbrains.exodus.env.Cursor;
 import jetbrains.exodus.env.Transaction;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 
-/** Changes the data of a state inside one transaction and counts what is live. */
+/** Applies changes to the state within one transaction, and tracks the size of the live data. */
 final class StateWriter {
     private static final int CLEAR_BATCH_SIZE = 1000;
 
@@ -29,7 +31,10 @@ final class StateWriter {
         nextBlobId = before.nextBlobId();
     }
 
-    /** The state's key as Xodus has it: the keyspaces share one store. */
+    /**
+     * Returns the Xodus key for a key. All keyspaces share one store, so it is prefixed with the
+     * keyspace ID.
+     */
     static ByteIterable key(Keyspace keyspace, byte[] key) {
         byte[] stored = new byte[1 + key.length];
         stored[0] = (byte) keyspace.id();
@@ -63,7 +68,7 @@ final class StateWriter {
         database.data().delete(transaction, key);
     }
 
-    private void releaseOldValue(ByteIterable key, ByteIterable old) {
+    private void releaseOldValue(ByteIterable key, @Nullable ByteIterable old) {
         if (old == null) return;
         liveBytes -= key.getLength() - 1 + database.values().length(old);
         database.values().deleteChunks(transaction, old);
@@ -91,7 +96,7 @@ final class StateWriter {
         return keys;
     }
 
-    /** Writes the position and the counts, the last step of a transaction. */
+    /** Writes the log position and the counters. This is the last step of a transaction. */
     StateMetadata finish(LogPosition position) {
         StateMetadata after = new StateMetadata(position, liveBytes, nextBlobId);
         after.write(database, transaction);

@@ -3,21 +3,22 @@ package io.quorate.backend.xodus;
 import java.util.Arrays;
 
 /**
- * The terms of a log as runs of entries of one term, which are few: terms never fall. Immutable.
+ * The terms of a log's entries, run-length encoded. There are few runs, because terms never
+ * decrease. Immutable.
  *
- * @param starts index of the first entry of each run, ascending
- * @param terms term of each run
+ * @param starts the index of the first entry of each run, in ascending order
+ * @param terms the term of each run
  */
 record TermRuns(long[] starts, long[] terms) {
     static final TermRuns EMPTY = new TermRuns(new long[0], new long[0]);
 
-    /** Term of an entry, which is in one of the runs. */
+    /** Returns the term of an entry, which must be covered by a run. */
     long termAt(long index) {
         int found = Arrays.binarySearch(starts, index);
         return terms[found >= 0 ? found : -found - 2];
     }
 
-    /** With entries from {@code index} on of this term, in place of those that were there. */
+    /** Returns a copy in which all entries from {@code index} onward have the given term. */
     TermRuns with(long index, long term) {
         int kept = Arrays.binarySearch(starts, index);
         if (kept < 0) kept = -kept - 1;
@@ -33,7 +34,7 @@ record TermRuns(long[] starts, long[] terms) {
         return new TermRuns(newStarts, newTerms);
     }
 
-    /** Without the runs that end before {@code index}. */
+    /** Returns a copy without the runs that end before {@code index}. */
     TermRuns truncatePrefix(long index) {
         int found = Arrays.binarySearch(starts, index);
         int first = found >= 0 ? found : Math.max(0, -found - 2);

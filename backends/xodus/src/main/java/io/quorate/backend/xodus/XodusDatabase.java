@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * One Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code data}, {@code
- * blobs} for the pieces of long values, and {@code meta}. Whatever Xodus throws leaves here as a
+ * A Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code data}, {@code
+ * blobs} for the chunks of large values, and {@code meta}. All Xodus exceptions are converted to
  * {@link StorageException}.
  *
- * <p>A generation numbers the environments of a directory: an install or a defragmentation fills
- * the next one. Safe for several threads, except that one at a time writes.
+ * <p>The environments of a directory are numbered by generation; a snapshot install or a
+ * defragmentation fills the next one. Thread-safe, provided that writes are serialized.
  */
 final class XodusDatabase implements AutoCloseable {
     private final FileIo io;
@@ -66,7 +66,7 @@ final class XodusDatabase implements AutoCloseable {
         return environment.openStore(name, StoreConfig.WITHOUT_DUPLICATES, transaction);
     }
 
-    /** Makes an empty environment, durable on return. */
+    /** Creates an empty environment, which is durable on return. */
     static XodusDatabase create(
             FileIo io,
             Path directory,
@@ -115,7 +115,7 @@ final class XodusDatabase implements AutoCloseable {
                                     Environments.newInstance(
                                             LogConfig.create(files, files),
                                             config(effectiveSettings)));
-            // More is possible: garbage collection may have begun.
+            // The log may be longer, because garbage collection may already have started.
             if (files.highAddress() < highAddress) {
                 throw new StorageException.CorruptionException(
                         "Xodus lost acknowledged transactions in "
@@ -133,7 +133,7 @@ final class XodusDatabase implements AutoCloseable {
         }
     }
 
-    /** File and page sizes cannot change during an environment's life. */
+    /** File and page sizes are fixed when an environment is created. */
     private static XodusSettings withStoredGeometry(XodusSettings settings, Checkpoint checkpoint) {
         return new XodusSettings(
                 checkpoint.fileBytes(), checkpoint.pageBytes(), settings.cacheBytes());
@@ -141,7 +141,8 @@ final class XodusDatabase implements AutoCloseable {
 
     private static EnvironmentConfig config(XodusSettings settings) {
         return new EnvironmentConfig()
-                // Only named: the files are given; the default would inspect the file system.
+                // Not used, because we supply the files. The default provider would inspect the
+                // file system.
                 .setLogDataReaderWriterProvider(
                         DataReaderWriterProvider.IN_MEMORY_READER_WRITER_PROVIDER)
                 .setLogFileSize(settings.fileBytes() / 1024)
@@ -181,19 +182,23 @@ final class XodusDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs changes in one transaction and commits it, visible on return, durable after the next
-     * {@link #sync}. When this throws, nothing was changed.
+     * Applies changes in one transaction. They are visible on return, and durable after the next
+     * {@link #sync}. If this method throws, nothing has changed.
      */
     void update(Consumer<Transaction> changes) {
-        // What an earlier transaction left in the heap for want of space goes first, or this fails.
+        // Fail early if data that an earlier transaction buffered still does not fit on disk.
         files.flush();
         transact(changes);
     }
 
-    /** Needs no space at once, so that an environment can be opened on a full disk. */
+    /**
+     * Runs a transaction without requiring disk space, so that an environment can be opened on a
+     * full disk.
+     */
     private void transact(Consumer<Transaction> changes) {
         try {
-            // Exclusive, or Xodus' garbage collection could come in between and void it.
+            // Exclusive, because a concurrent Xodus garbage collection could otherwise make the
+            // commit fail.
             Transaction transaction = environment.beginExclusiveTransaction();
             boolean committed = false;
             try {
@@ -202,7 +207,7 @@ final class XodusDatabase implements AutoCloseable {
             } finally {
                 if (!committed && !transaction.isFinished()) transaction.abort();
             }
-            if (!committed) throw new IllegalStateException("Xodus refused a transaction");
+            if (!committed) throw new IllegalStateException("Xodus failed to commit a transaction");
             files.tryFlush();
         } catch (RuntimeException e) {
             StorageException storageException = findStorageException(e);
@@ -215,29 +220,36 @@ final class XodusDatabase implements AutoCloseable {
         }
     }
 
-    /** Makes all that was committed durable. Called by one thread, which nobody interrupts. */
+    /**
+     * Makes all committed transactions durable. Must be called from a single thread that is never
+     * interrupted.
+     */
     void sync() {
         files.makeDurable(environment::flushAndSync);
     }
 
-    /** Counts what was made durable; higher after each {@link #sync} that had something to do. */
+    /**
+     * Returns the sequence number of the last checkpoint. It increases with each {@link #sync} that
+     * had data to sync.
+     */
     long checkpointSequence() {
         return files.checkpoint().sequence();
     }
 
-    /** Whether a force would give disk space back. */
+    /** Returns whether a sync would free disk space. */
     boolean hasGarbage() {
         return files.hasGarbage();
     }
 
-    /** A point-in-time view; ends with {@code abort}, in any thread. */
+    /** Begins a read-only transaction. It must be ended with {@code abort}, from any thread. */
     Transaction snapshot() {
         files.requireUsable();
         return callXodus(environment::beginReadonlyTransaction);
     }
 
     /**
-     * Lets nothing succeed any more, the removal of its files neither; returns the first reason.
+     * Fails the environment permanently, which also prevents the deletion of its files. Returns the
+     * first failure.
      */
     StorageException markFailed(StorageException cause) {
         return files.markFailed(cause);
@@ -255,7 +267,7 @@ final class XodusDatabase implements AutoCloseable {
         files.verify();
     }
 
-    /** Asks Xodus to collect garbage soon, in a thread of its own. */
+    /** Asks Xodus to run its background garbage collector. */
     void collectGarbage() {
         environment.gc();
     }
@@ -276,8 +288,8 @@ final class XodusDatabase implements AutoCloseable {
     }
 
     /**
-     * Removes the files of an environment that is closed and that nothing refers to; where the disk
-     * has failed, the next open does.
+     * Deletes the files of a closed environment that is no longer referenced. After a permanent
+     * failure, this is left to the next open.
      */
     void delete() {
         if (files.hasFailed()) return;
@@ -285,18 +297,24 @@ final class XodusDatabase implements AutoCloseable {
             ChecksummedLogFiles.delete(io, directory, prefix(generation));
             io.syncDirectory(directory);
         } catch (IOException e) {
-            throw StorageException.of("cannot remove what was replaced in " + directory, e);
+            throw StorageException.of(
+                    "cannot delete the replaced Xodus environment in " + directory, e);
         }
     }
 
-    /** What a failed read means: damage is final, for this environment and for the caller. */
+    /**
+     * Handles a read failure and returns the exception to throw. Corruption fails the environment
+     * permanently.
+     */
     StorageException onReadFailure(StorageException readFailure) {
         return readFailure instanceof StorageException.CorruptionException
                 ? files.markFailed(readFailure)
                 : readFailure;
     }
 
-    /** Runs something that reads. */
+    /**
+     * Runs a read and converts Xodus exceptions to {@link StorageException.CorruptionException}.
+     */
     static <T> T callXodus(Supplier<T> call) {
         try {
             return call.get();
@@ -304,7 +322,7 @@ final class XodusDatabase implements AutoCloseable {
             StorageException storageException = findStorageException(e);
             if (storageException != null) throw storageException;
             throw new StorageException.CorruptionException(
-                    "Xodus cannot read what it wrote: "
+                    "Xodus cannot read its data: "
                             + e
                             + "; restore the member from its peers or from a backup",
                     e);
@@ -318,7 +336,10 @@ final class XodusDatabase implements AutoCloseable {
         return null;
     }
 
-    /** The bytes without copying where Xodus has them as an array of their own. */
+    /**
+     * Returns the content of an iterable, without copying if its backing array has the exact
+     * length.
+     */
     static byte[] bytes(ByteIterable iterable) {
         byte[] bytes = iterable.getBytesUnsafe();
         int length = iterable.getLength();

@@ -12,6 +12,8 @@ import io.quorate.spi.storage.StorageProvider;
 
 import jetbrains.exodus.env.Transaction;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,19 +23,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * The log in an environment of Xodus. An append changes the image in the heap at once; one thread
- * takes all units that wait, writes them in one transaction, forces it with its mark, and completes
- * their futures. What is not yet in Xodus is read from the heap.
+ * A {@link RaftLog} in a Xodus environment. An append updates the in-memory metadata immediately. A
+ * writer thread takes all queued batches, writes them in one transaction, syncs it with a
+ * checkpoint and completes their futures (group commit). Entries that are not in Xodus yet are read
+ * from the heap.
  *
- * <p>When the disk is full, the image goes back to the last force and all that waited fails. If it
- * is the mark that found no space, the environment is opened again as of the mark before, since
- * Xodus cannot take a transaction back.
+ * <p>If the disk is full, the metadata reverts to the last sync and all queued batches fail. If the
+ * sync itself ran out of space, the environment is reopened at its last checkpoint, because Xodus
+ * cannot undo a committed transaction.
  */
 final class XodusRaftLog implements RaftLog {
-    /** Payload that goes into one transaction, which lives in the heap. */
+    /** Payload limit of one transaction, which is buffered on the heap. */
     private static final long MAX_GROUP_BYTES = 32L << 20;
 
-    /** Compacted rows that one transaction removes, some milliseconds in which appends wait. */
+    /**
+     * Compacted entries deleted per transaction. Appends wait for it, which takes a few
+     * milliseconds.
+     */
     private static final long DELETE_BATCH_SIZE = 256;
 
     private final StorageEnv env;
@@ -42,31 +48,32 @@ final class XodusRaftLog implements RaftLog {
     private final FailureLatch failure;
     private final IoThread writer = new IoThread("quorate-log-write");
 
-    /** Held for reading to read the environment, for writing to open it again. */
+    /** The read lock is held to read the environment, and the write lock to reopen it. */
     private final ReentrantReadWriteLock environmentLock = new ReentrantReadWriteLock();
 
     private volatile XodusDatabase database;
 
-    // Guarded by lock, which is never held over I/O.
+    // Guarded by lock, which is never held during I/O.
     private final Object lock = new Object();
     private final ArrayDeque<Batch> queue = new ArrayDeque<>();
-    private final TreeMap<Long, LogEntry> pending = new TreeMap<>(); // not in Xodus yet
-    private LogMetadata metadata; // with everything that was appended
-    private LogMetadata durable; // with what is acknowledged, and as compacted as the image
+    private final TreeMap<Long, LogEntry> pending = new TreeMap<>(); // not written to Xodus yet
+    private LogMetadata metadata; // includes all appended batches
+    private LogMetadata durable; // includes acknowledged batches and all compactions
     private long durableIndex;
     private boolean scheduled;
     private boolean closed;
 
-    // The entries that are in Xodus; used by the writer thread.
+    // The index range that is stored in Xodus. Confined to the writer thread.
     private long storedFirst;
     private long storedLast;
 
-    /** Something to be written as a whole. {@code after} is the image with it. */
+    /** An atomic change to the log. {@code after} is the metadata once it is applied. */
     private record Batch(Change change, LogMetadata after, CompletableFuture<Void> future) {}
 
     private sealed interface Change {}
 
-    private record Append(List<LogEntry> countEntries, HardState state) implements Change {}
+    private record Append(List<LogEntry> countEntries, @Nullable HardState state)
+            implements Change {}
 
     private record Reset() implements Change {}
 
@@ -86,7 +93,7 @@ final class XodusRaftLog implements RaftLog {
         loadMetadata();
     }
 
-    /** Opens and recovers, or creates, the log of a directory. */
+    /** Opens and recovers the log in a directory, or creates a new one. */
     static XodusRaftLog open(StorageEnv env) {
         XodusSettings settings = XodusSettings.ofLog(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
@@ -128,9 +135,12 @@ final class XodusRaftLog implements RaftLog {
         storedLast = durable.lastIndex();
     }
 
-    /** Called under lock. */
+    /**
+     * Returns the metadata, unless the log is closed or has failed. The caller must hold {@link
+     * #lock}.
+     */
     private LogMetadata currentMetadata() {
-        if (closed) throw new StorageException.ClosedException("raft log xodus");
+        if (closed) throw new StorageException.ClosedException("Xodus raft log");
         failure.throwIfFailed();
         return metadata;
     }
@@ -192,7 +202,7 @@ final class XodusRaftLog implements RaftLog {
         throw new IllegalArgumentException(
                 "entry "
                         + index
-                        + " is not held; the log holds ("
+                        + " is out of range ("
                         + metadata.baseIndex()
                         + ", "
                         + metadata.lastIndex()
@@ -213,7 +223,7 @@ final class XodusRaftLog implements RaftLog {
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, HardState state) {
+    public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState state) {
         synchronized (lock) {
             LogMetadata current = currentMetadata();
             if (!entries.isEmpty()) {
@@ -241,7 +251,7 @@ final class XodusRaftLog implements RaftLog {
         for (LogEntry entry : entries) {
             if (entry.index() != first++) {
                 throw new IllegalArgumentException(
-                        "entry " + entry.index() + " where " + (first - 1) + " was due");
+                        "expected entry " + (first - 1) + ", but got " + entry.index());
             }
         }
     }
@@ -258,7 +268,7 @@ final class XodusRaftLog implements RaftLog {
         IoThread.await(done);
     }
 
-    /** Called under lock. */
+    /** Queues a change for the writer thread. The caller must hold {@link #lock}. */
     private CompletableFuture<Void> enqueue(Change change, LogMetadata after) {
         metadata = after;
         CompletableFuture<Void> future = new CompletableFuture<>();
@@ -280,7 +290,7 @@ final class XodusRaftLog implements RaftLog {
             if (index <= current.baseIndex()) return;
             if (index > durableIndex) {
                 throw new IllegalArgumentException(
-                        "entry " + index + " is not durable; " + durableIndex + " is");
+                        "cannot compact to " + index + ": the durable index is " + durableIndex);
             }
             metadata = current.compact(index, current.term(index));
             durable = durable.compact(index, current.term(index));
@@ -288,7 +298,7 @@ final class XodusRaftLog implements RaftLog {
         }
     }
 
-    // ---- the writer thread ----
+    // ---- writer thread ----
 
     private void processQueue() {
         while (true) {
@@ -311,7 +321,7 @@ final class XodusRaftLog implements RaftLog {
                 continue;
             }
             acknowledge(group);
-            // Faster than rows are added, as the queue may never be empty.
+            // Delete faster than entries are added, because the queue may never become empty.
             deleteCompacted(Math.max(DELETE_BATCH_SIZE, 2 * countEntries(group)));
         }
     }
@@ -396,14 +406,15 @@ final class XodusRaftLog implements RaftLog {
     private void acknowledge(List<Batch> group) {
         synchronized (lock) {
             Batch last = group.getLast();
-            // Nobody compacts while a reset is awaited, but perhaps while an append is.
+            // A compaction can happen while an append is in flight, but not during a reset, which
+            // blocks its caller.
             durable =
                     last.change instanceof Reset
                             ? last.after
                             : last.after.compact(durable.baseIndex(), durable.baseTerm());
             for (Batch batch : group) {
                 if (!(batch.change instanceof Append append)) continue;
-                // Not one that a later append has replaced meanwhile.
+                // Keep entries that a later append has put at the same index.
                 for (LogEntry entry : append.countEntries) pending.remove(entry.index(), entry);
             }
             long replacedFrom = pending.isEmpty() ? Long.MAX_VALUE : pending.firstKey();
@@ -413,7 +424,7 @@ final class XodusRaftLog implements RaftLog {
         for (Batch batch : group) batch.future.complete(null);
     }
 
-    /** Nothing of the group, nor of what waits behind it, is there any more. */
+    /** Rolls back a group and all batches queued after it, and fails their futures. */
     private void rollBack(List<Batch> group, StorageException reason) {
         List<Batch> failed = new ArrayList<>(group);
         synchronized (lock) {
@@ -428,14 +439,14 @@ final class XodusRaftLog implements RaftLog {
 
     private void fail(List<Batch> group, Throwable e) {
         StorageException.FatalException fatal =
-                new StorageException.FatalException("the log's writer failed: " + e, e);
+                new StorageException.FatalException("the raft log writer failed: " + e, e);
         failure.markFailed(fatal);
         rollBack(group, fatal);
     }
 
     /**
-     * Goes back to the last mark. That is the one which found no space if enough of it was written
-     * all the same: then this returns true, and the group is durable.
+     * Reopens the environment at its last checkpoint. Returns true if that is the checkpoint whose
+     * write reported a full disk, in which case the group is durable after all.
      */
     private boolean reopen() {
         environmentLock.writeLock().lock();
@@ -459,23 +470,23 @@ final class XodusRaftLog implements RaftLog {
         }
     }
 
-    /** There is no environment any more that a later call could use. */
+    /** Fails the log permanently, because it no longer has an open environment. */
     private StorageException reopenFailed(Exception e) {
         var fatal =
-                new StorageException.FatalException(
-                        "cannot open the log again after a full disk", e);
+                new StorageException.FatalException("cannot reopen the log after a full disk", e);
         failure.markFailed(fatal);
         return fatal;
     }
 
     /**
-     * Removes so many of the rows up to the base, lazily: the next force makes it durable. False
-     * when there was nothing to remove, or no space to do it.
+     * Deletes up to {@code maxEntries} compacted entries. The deletion becomes durable with the
+     * next sync. Returns false if there was nothing to delete or the deletion failed.
      */
     private boolean deleteCompacted(long maxEntries) {
         long base;
         synchronized (lock) {
-            // Not the image's, which may begin after a reset that is yet to find its space.
+            // Use the durable base index. The current one may come from a reset that can still fail
+            // on a full disk.
             base = durable.baseIndex();
         }
         if (storedFirst > base || failure.hasFailed()) return false;
@@ -490,13 +501,13 @@ final class XodusRaftLog implements RaftLog {
             storedFirst = to + 1;
             return true;
         } catch (StorageException e) {
-            // Without space it is tried again after the next group. Any other failure is final and
-            // reported: the next call tells its caller.
+            // On a full disk, this is retried after the next group. Any other failure is permanent,
+            // has been reported, and is thrown by the next call.
             return false;
         }
     }
 
-    // ---- reading ----
+    // ---- reads ----
 
     @Override
     public List<LogEntry> read(long from, long toExclusive, long maxBytes) {
@@ -511,7 +522,7 @@ final class XodusRaftLog implements RaftLog {
     private List<LogEntry> readLocked(long from, long toExclusive, long maxBytes) {
         XodusDatabase source;
         Transaction transaction;
-        List<LogEntry> unwritten = new ArrayList<>(); // the end of the range, perhaps all of it
+        List<LogEntry> unwritten = new ArrayList<>(); // a suffix of the range, possibly all of it
         synchronized (lock) {
             LogMetadata current = currentMetadata();
             if (from >= toExclusive) return List.of();
@@ -577,12 +588,15 @@ final class XodusRaftLog implements RaftLog {
         }
     }
 
-    /** Rows are removed lazily; a crash may bring entries back, a close should not. */
+    /**
+     * Syncs the deletion of compacted entries. They may reappear after a crash, but should not
+     * after a clean close.
+     */
     private Void syncCompaction() {
         try {
             if (!failure.hasFailed()) database.sync();
         } catch (StorageException e) {
-            // They are there again at the next start, and are removed again.
+            // The entries reappear at the next start, and are deleted again.
         }
         return null;
     }

@@ -9,12 +9,14 @@ import io.quorate.spi.storage.StorageException;
 import jetbrains.exodus.ByteIterable;
 import jetbrains.exodus.env.Transaction;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** A snapshot of the state, for this view alone until it closes. */
+/** A read view that has exclusive use of one Xodus read transaction until it is closed. */
 final class XodusReadView implements ReadView {
     private final ReadSnapshot snapshot;
     private final BooleanSupplier storeClosed;
@@ -55,8 +57,8 @@ final class XodusReadView implements ReadView {
     }
 
     /**
-     * One thread at a time: a tree of Xodus reads its pages through one iterator. What Xodus throws
-     * when it is closed under a reader is not damage.
+     * Runs a read. Synchronized, because a Xodus tree reads its pages through one shared iterator.
+     * An exception caused by closing the store concurrently is not treated as corruption.
      */
     private synchronized <T> T read(Supplier<T> call) {
         if (closed || storeClosed.getAsBoolean()) {
@@ -75,7 +77,7 @@ final class XodusReadView implements ReadView {
         return read(() -> new XodusCursor(keyspace, from, toExclusive, descending));
     }
 
-    /** Waits for a read under way in another thread. */
+    /** Closes the view, after waiting for any read in progress on another thread. */
     @Override
     public synchronized void close() {
         if (closed) return;
@@ -85,14 +87,18 @@ final class XodusReadView implements ReadView {
 
     private final class XodusCursor implements Cursor {
         private final jetbrains.exodus.env.Cursor cursor;
-        private final byte[] from; // with the keyspace before it
-        private final byte[] toExclusive; // likewise; null behind the last keyspace
+        private final byte[] from; // prefixed with the keyspace ID
+        private final byte @Nullable [] toExclusive; // likewise; null for the end of keyspace 255
         private final boolean descending;
         private boolean started;
-        private byte[] key;
-        private byte[] value; // null until asked for
+        private byte @Nullable [] key;
+        private byte @Nullable [] value; // loaded lazily
 
-        XodusCursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+        XodusCursor(
+                Keyspace keyspace,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             this.descending = descending;
             byte id = (byte) keyspace.id();
             this.from = from == null ? new byte[] {id} : prefixed(id, from);
@@ -115,7 +121,7 @@ final class XodusReadView implements ReadView {
             return key != null;
         }
 
-        /** The next key without its keyspace, or null. */
+        /** Advances and returns the key without its keyspace prefix, or null at the end. */
         private byte[] nextKey() {
             boolean found = started ? advance() : seekFirst();
             started = true;
@@ -156,7 +162,7 @@ final class XodusReadView implements ReadView {
         @Override
         public void close() {
             synchronized (XodusReadView.this) {
-                // Behind the end of the view, its trees are another one's.
+                // Once the view is closed, another view may be using its transaction.
                 if (!closed) cursor.close();
             }
         }

@@ -3,11 +3,11 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.plugin.Settings;
 
 /**
- * Settings of either half; README.md explains them.
+ * The settings of a Raft log or state store, which are documented in the module's README.
  *
- * @param fileBytes size of one Xodus file, which is also the unit of its garbage collection
- * @param pageBytes unit of reading, checksums and caching; a power of two
- * @param cacheBytes pages kept in the heap
+ * @param fileBytes the size of a Xodus log file, which is also the unit of garbage collection
+ * @param pageBytes the unit of reading, checksumming and caching; a power of two
+ * @param cacheBytes the capacity of the page cache
  */
 record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
     private static final long KIB = 1 << 10;
@@ -37,14 +37,17 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
         return new XodusSettings(fileBytes, pageBytes, cache);
     }
 
-    /** Whether the settings accept these sizes. */
+    /** Returns whether the file and page sizes are valid. */
     static boolean isValidGeometry(long fileBytes, int pageBytes) {
         boolean page =
                 Integer.bitCount(pageBytes) == 1 && pageBytes >= KIB && pageBytes <= 64 * KIB;
         return page && fileBytes > 0 && fileBytes <= 1024 * MIB && fileBytes % (64 * KIB) == 0;
     }
 
-    /** The longest value that is kept in one piece: many must fit into a file. */
+    /**
+     * Returns the size above which a value is split into chunks. Many chunks must fit into one
+     * file.
+     */
     int chunkBytes() {
         return (int) Math.min(1 << 20, fileBytes / 16);
     }

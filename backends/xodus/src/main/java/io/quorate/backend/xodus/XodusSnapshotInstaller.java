@@ -8,13 +8,15 @@ import io.quorate.spi.storage.StorageException;
 
 import jetbrains.exodus.ByteIterable;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * A new state on its way into an environment of its own, written by a thread that nobody
- * interrupts. Leftovers of a crash are removed at open.
+ * Installs a snapshot into a new environment, which a dedicated I/O thread writes. Files left
+ * behind by a crash are deleted at the next open.
  */
 final class XodusSnapshotInstaller implements SnapshotInstaller {
     private static final long BATCH_BYTES = 256 << 10;
@@ -23,8 +25,8 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     private final XodusStateStore store;
     private final LogPosition position;
     private final IoThread thread = new IoThread("quorate-state-install");
-    private BulkLoader loader; // null until something is fed or committed
-    private StateMetadata preparedMetadata; // null until all is written
+    private @Nullable BulkLoader loader; // created lazily
+    private @Nullable StateMetadata preparedMetadata; // null until prepared
     private List<Entry> pending = new ArrayList<>();
     private long pendingBytes;
     private int lastId = -1;
@@ -42,7 +44,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     public synchronized void put(Keyspace keyspace, byte[] key, byte[] value) {
         requireOpen();
         if (preparedMetadata != null) {
-            throw new IllegalStateException("the new state is prepared; commit it");
+            throw new IllegalStateException("the snapshot is already prepared; commit it");
         }
         requireAscending(keyspace.id(), key);
         pending.add(new Entry(StateWriter.key(keyspace, key), value));
@@ -108,7 +110,9 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
 
     private void requireAscending(int id, byte[] key) {
         boolean ascends = id > lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) > 0;
-        if (!ascends) throw new IllegalArgumentException("install feed is not ascending");
+        if (!ascends) {
+            throw new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
+        }
         lastId = id;
         lastKey = key;
     }

@@ -15,6 +15,8 @@ import jetbrains.exodus.ByteIterable;
 import jetbrains.exodus.env.Cursor;
 import jetbrains.exodus.env.Transaction;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -25,12 +27,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The state in an environment of Xodus. A commit is one transaction, written by a thread of this
- * store that nobody interrupts; a lazy one is not forced, and a crash comes back to the last force,
- * from where the engine replays (I2, I4). Forces run on a thread of their own beside commits.
+ * A {@link StateStore} in a Xodus environment. Each commit is one transaction, written by a
+ * dedicated thread that is never interrupted. Lazy commits are not synced: after a crash, the store
+ * reverts to the last sync and the engine replays the log from there (invariants I2 and I4). Syncs
+ * run on a second thread, concurrently with commits.
  *
- * <p>An install, or a defragmentation, fills a new environment and then replaces the old one, which
- * goes when its last view closes.
+ * <p>A snapshot install or a defragmentation fills a new environment and then switches to it. The
+ * old environment is deleted when its last view closes.
  */
 final class XodusStateStore implements StateStore {
     private final StorageEnv env;
@@ -46,16 +49,19 @@ final class XodusStateStore implements StateStore {
     private volatile LogPosition durableApplied;
     private volatile boolean closed;
 
-    // Guarded by lock, which is never held over I/O.
+    // Guarded by lock, which is never held during I/O.
     private final Object lock = new Object();
     private DatabaseRef current;
     private final Deque<ReadSnapshot> idleSnapshots =
-            new ArrayDeque<>(); // of the last commit, no view's
+            new ArrayDeque<>(); // reusable snapshots of the latest commit
     private long commits;
     private long lastGeneration;
-    private XodusSnapshotInstaller installer;
+    private @Nullable XodusSnapshotInstaller installer;
 
-    /** An environment and how many hold it: the store, while it is current, and its views. */
+    /**
+     * A reference-counted environment. The store holds one reference while the environment is
+     * active, and each read snapshot holds another.
+     */
     private final class DatabaseRef {
         final XodusDatabase database;
         private final AtomicInteger references = new AtomicInteger(1);
@@ -79,7 +85,7 @@ final class XodusStateStore implements StateStore {
                 database.close();
                 database.delete();
             } catch (StorageException.NoSpaceException e) {
-                // The next open removes what is left.
+                // The next open deletes the remaining files.
             } catch (StorageException e) {
                 failure.markFailed(e);
             }
@@ -104,7 +110,7 @@ final class XodusStateStore implements StateStore {
         durableApplied = meta.applied();
     }
 
-    /** Opens and recovers, or creates, the state of a directory. */
+    /** Opens and recovers the state store in a directory, or creates a new one. */
     static XodusStateStore open(StorageEnv env) {
         XodusSettings settings = XodusSettings.ofState(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
@@ -134,7 +140,7 @@ final class XodusStateStore implements StateStore {
     }
 
     private void requireUsable() {
-        if (closed) throw new StorageException.ClosedException("state store xodus");
+        if (closed) throw new StorageException.ClosedException("Xodus state store");
         failure.throwIfFailed();
     }
 
@@ -171,7 +177,10 @@ final class XodusStateStore implements StateStore {
         StateMetadata before = meta;
         if (position.index() < before.applied().index()) {
             throw new IllegalArgumentException(
-                    "commit at index " + position.index() + " after " + before.applied().index());
+                    "cannot commit at index "
+                            + position.index()
+                            + ": already at index "
+                            + before.applied().index());
         }
         XodusDatabase database = currentDatabase();
         StateMetadata[] after = new StateMetadata[1];
@@ -181,7 +190,7 @@ final class XodusStateStore implements StateStore {
             after[0] = stateWriter.finish(position);
         });
         publish(after[0]);
-        // Files that Xodus has emptied go with the next force.
+        // Files that Xodus has garbage-collected are deleted only by a sync.
         if (database.hasGarbage() && queuedSyncs.get() == 0) {
             queuedSyncs.incrementAndGet();
             syncer.execute(() -> {
@@ -224,8 +233,8 @@ final class XodusStateStore implements StateStore {
         try {
             if (!closed && !failure.hasFailed()) syncCurrent();
         } catch (StorageException e) {
-            // A full disk may have room for the next force; the rest was reported by the thread
-            // that poisoned the files.
+            // After a full disk, the next sync retries. Any other failure has already been
+            // reported.
         }
     }
 
@@ -272,8 +281,8 @@ final class XodusStateStore implements StateStore {
                     () -> endSnapshot(ref, transaction));
         } catch (StorageException e) {
             ref.release();
-            // What Xodus throws when it is closed under a reader is not damage.
-            if (closed) throw new StorageException.ClosedException("state store xodus");
+            // Xodus throws if it is closed during a read; that is not corruption.
+            if (closed) throw new StorageException.ClosedException("Xodus state store");
             throw e;
         }
     }
@@ -298,7 +307,8 @@ final class XodusStateStore implements StateStore {
         requireUsable();
         synchronized (lock) {
             if (installer != null) {
-                throw new IllegalStateException("another install is open; close it first");
+                throw new IllegalStateException(
+                        "another snapshot installer is open; close it first");
             }
             installer = new XodusSnapshotInstaller(this, position);
             return installer;
@@ -311,7 +321,7 @@ final class XodusStateStore implements StateStore {
         }
     }
 
-    /** A new, empty environment that nothing refers to yet. */
+    /** Creates an empty environment of the next generation, which is not yet active. */
     XodusDatabase createDatabase() {
         requireUsable();
         long generation;
@@ -321,7 +331,7 @@ final class XodusStateStore implements StateStore {
         try {
             return XodusDatabase.create(env.io(), env.directory(), generation, settings, failure);
         } catch (IOException e) {
-            throw translate("cannot make an environment in " + env.directory(), e);
+            throw translate("cannot create a Xodus environment in " + env.directory(), e);
         }
     }
 
@@ -331,7 +341,7 @@ final class XodusStateStore implements StateStore {
         return exception;
     }
 
-    /** Makes a filled and forced environment the current one. */
+    /** Makes a loaded and synced environment the active one. */
     void replace(XodusDatabase database, StateMetadata after) {
         writer.call(() -> replaceOnThread(database, after));
     }
@@ -343,8 +353,9 @@ final class XodusStateStore implements StateStore {
         } catch (IOException e) {
             StorageException exception =
                     StorageException.of(
-                            "cannot make the new state in " + env.directory() + " current", e);
-            // Only the next open knows which environment counts: the new one must stay too.
+                            "cannot switch to the new Xodus environment in " + env.directory(), e);
+            // It is unknown which environment is active until the next open, so the new one must
+            // not be deleted.
             throw exception instanceof StorageException.FatalException
                     ? database.markFailed(exception)
                     : exception;
@@ -372,12 +383,13 @@ final class XodusStateStore implements StateStore {
         return meta.liveBytes();
     }
 
-    /** Copies what is live into a new environment. Commits wait, views do not. */
+    /** Copies the live data into a new environment. Blocks commits, but not views. */
     @Override
     public void defragment() {
         requireUsable();
         writer.call(this::defragmentOnThread);
-        // The old environment is removed there; the caller looks at the disk next.
+        // Wait until the sync thread has deleted the old environment, so that the caller sees the
+        // freed space.
         syncer.call(() -> null);
     }
 
@@ -385,7 +397,7 @@ final class XodusStateStore implements StateStore {
         DatabaseRef ref;
         synchronized (lock) {
             ref = current;
-            ref.retain(); // not to be removed under the transaction
+            ref.retain(); // keep the environment alive during the copy
         }
         try {
             return copyOnThread(ref.database);

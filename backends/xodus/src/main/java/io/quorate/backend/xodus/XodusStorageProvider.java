@@ -7,11 +7,14 @@ import io.quorate.spi.storage.StorageProvider;
 
 import java.util.Set;
 
-/** Both halves on JetBrains Xodus. README.md tells the settings and when to choose it. */
+/**
+ * A Raft log and a state store on JetBrains Xodus. The module's README describes the settings and
+ * when to choose this backend.
+ */
 public final class XodusStorageProvider implements StorageProvider {
     static final String NAME = "xodus";
 
-    /** A batch is one Xodus transaction, and that lives in the heap. */
+    /** A batch is one Xodus transaction, which is buffered on the heap. */
     private static final long MAX_BATCH_BYTES = 256L << 20;
 
     private static final int MAX_KEY_BYTES = 32 << 10;
@@ -24,7 +27,7 @@ public final class XodusStorageProvider implements StorageProvider {
 
     @Override
     public String description() {
-        return "log and state in JetBrains Xodus, with checksums under it";
+        return "log and state in JetBrains Xodus, with added checksums";
     }
 
     @Override

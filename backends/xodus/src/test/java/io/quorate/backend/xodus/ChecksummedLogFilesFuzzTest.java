@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Fuzz target for the mark file and the page checksums below Xodus. Xodus itself does not run. */
+/** Fuzz target for the checkpoint file and the page checksums. Xodus itself does not run. */
 class ChecksummedLogFilesFuzzTest {
     private static final Path DIRECTORY = Path.of("/state");
     private static final Path DATA_FILE = DIRECTORY.resolve("a-0000000000000000.xd");
@@ -26,7 +26,10 @@ class ChecksummedLogFilesFuzzTest {
     private final UnaryOperator<byte[]> corrupt =
             FuzzInputs.corrupt(assertDoesNotThrow(ChecksummedLogFilesFuzzTest::validInput));
 
-    /** Corrupts the fields of a mark, which then gets valid checksums, and the data after them. */
+    /**
+     * Mutates the fields of a checkpoint, which then gets valid checksums, and the data that
+     * follows them.
+     */
     @FuzzTarget(
             rejects = StorageException.CorruptionException.class,
             maxLength = 24,

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** The garbage collector of Xodus runs concurrently with an fsync. */
+/** Tests the race between Xodus's garbage collector and a sync. */
 class ChecksummedLogFilesTest {
     private static final Path DIRECTORY = Path.of("/state");
     private static final int FILE_BYTES = 64 << 10;
@@ -38,7 +38,8 @@ class ChecksummedLogFilesTest {
 
         files.makeDurable(() -> {
             files.sync();
-            // The collector moves the live rows of the first file, behind the captured mark.
+            // The collector moves the live records of the first file after the checkpoint was
+            // captured.
             files.write(new byte[10], 0, 10);
             files.removeBlock(0, RemoveBlockType.Delete);
         });

@@ -9,7 +9,7 @@ import io.quorate.spi.storage.tck.CompositionContract;
 import java.util.List;
 import java.util.Map;
 
-/** All pairs of the backends that ship. */
+/** Runs the composition contract on all combinations of the bundled backends. */
 class CompositionIT extends CompositionContract {
     @Override
     protected List<StorageProvider> providers() {

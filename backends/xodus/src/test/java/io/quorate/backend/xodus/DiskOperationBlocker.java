@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
 
-/** Some calls to a disk that are not answered until {@link #release()}; others go on. */
+/** Blocks matching operations on a simulated disk until {@link #release()} is called. */
 final class DiskOperationBlocker {
     private final SimulatedDisk disk;
     private final Predicate<Operation> shouldBlock;
@@ -21,7 +21,10 @@ final class DiskOperationBlocker {
         disk.injectFaults(this::block);
     }
 
-    /** The disk calls this with its monitor, which is free while it waits. */
+    /**
+     * Called with the disk's monitor held. Waiting releases the monitor, so other operations
+     * proceed.
+     */
     private void block(Operation operation, Path path) throws InterruptedIOException {
         if (!shouldBlock.test(operation)) return;
         firstBlocked.countDown();
@@ -32,7 +35,7 @@ final class DiskOperationBlocker {
         }
     }
 
-    /** Waits until there is one. */
+    /** Waits until an operation is blocked. */
     void awaitBlocked() throws InterruptedException {
         firstBlocked.await();
     }

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A member's log drops a hundred thousand entries at a time, and its clients go on meanwhile. */
+/**
+ * Verifies that compaction is incremental. A member compacts about 100,000 entries at a time, and
+ * must keep serving writes meanwhile.
+ */
 class LogCompactionTest {
     private static final int COUNT = 5_000;
 
@@ -29,7 +32,7 @@ class LogCompactionTest {
         SimulatedDisk diskAfterAppend;
         try (RaftLog log = open(disk)) {
             log.append(entries(1, COUNT - 1), null).join();
-            // After a group twice as many rows may go as it had entries, so the last one is small.
+            // Each group allows twice its entry count to be deleted, so keep the last group small.
             log.append(entries(COUNT, 1), new HardState(1, 1, COUNT)).join();
             DiskOperationBlocker writes =
                     new DiskOperationBlocker(disk, operation -> operation == Operation.EXTEND);
@@ -41,11 +44,11 @@ class LogCompactionTest {
             diskAfterAppend = durable.get(60, TimeUnit.SECONDS);
         }
         try (RaftLog log = open(diskAfterAppend)) {
-            assertTrue(log.baseIndex() < COUNT, "all was removed before the append");
+            assertTrue(log.baseIndex() < COUNT, "the whole compaction ran before the append");
             assertEquals(COUNT + 1, log.lastIndex());
             assertEquals(1, log.baseTerm());
         }
-        // What was left is removed by the time a log is closed.
+        // The remaining entries are deleted by the time the log is closed.
         try (RaftLog log = open(disk)) {
             assertEquals(COUNT, log.baseIndex());
             assertEquals(1, log.baseTerm());

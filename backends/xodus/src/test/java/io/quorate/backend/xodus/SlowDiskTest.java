@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Nobody waits for another one's read. */
+/** Verifies that views do not block each other on disk reads. */
 class SlowDiskTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
     private static final int COUNT = 2_000;
@@ -66,7 +66,7 @@ class SlowDiskTest {
         store.commit(batch, new LogPosition(1, 1), Durability.SYNC).join();
     }
 
-    /** More than the cache holds. */
+    /** Reads more data than the cache holds. */
     private static void readAll(ReadView view) {
         for (int i = 0; i < COUNT; i++) view.get(KEYS, key(i));
     }

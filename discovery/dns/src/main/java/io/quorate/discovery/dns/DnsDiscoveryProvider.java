@@ -10,8 +10,8 @@ import io.quorate.spi.plugin.Settings;
 import java.time.Duration;
 
 /**
- * The discovery {@code dns}: the members that the SRV records of a domain name (FL-49, DN-01 to
- * DN-08).
+ * The {@code dns} discovery plugin, which resolves the initial cluster from the SRV records of a
+ * domain.
  */
 public final class DnsDiscoveryProvider implements DiscoveryProvider {
     private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(30);
@@ -43,7 +43,7 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
 
     @Override
     public String description() {
-        return "the members that the SRV records of --discovery-srv name";
+        return "resolves the members from the DNS SRV records of --discovery-srv";
     }
 
     @Override
@@ -57,13 +57,13 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
                         "patience", DEFAULT_RETRY_TIMEOUT, Duration.ZERO, Duration.ofHours(1));
         settings.rejectUnknown();
         if (domain.isEmpty()) {
-            throw new DiscoveryException("no domain is given; name it with --discovery-srv");
+            throw new DiscoveryException("no domain is configured; set --discovery-srv");
         }
         if (env.peerUrls().size() > 1) {
             throw new DiscoveryException(
-                    "an SRV record names one peer URL of a member, but this one advertises "
+                    "DNS discovery supports one peer URL per member, but this member advertises "
                             + String.join(",", env.peerUrls())
-                            + "; advertise one with --initial-advertise-peer-urls");
+                            + "; set --initial-advertise-peer-urls to a single URL");
         }
         DnsResolver resolver =
                 nameServer.isEmpty() ? DnsResolver.SYSTEM : DnsResolver.forServer(nameServer);

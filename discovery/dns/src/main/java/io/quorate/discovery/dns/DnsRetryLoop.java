@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Patience with name servers, which often learn of hosts only after the processes on them have
- * begun to start.
+ * Retries DNS lookups, because records often appear only after the processes on their hosts have
+ * started.
  */
 final class DnsRetryLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.discovery.dns");
@@ -19,7 +19,7 @@ final class DnsRetryLoop {
     private final Clock clock;
     private final Duration timeout;
 
-    /** Time, for tests to let pass. */
+    /** A source of time that tests can replace. */
     interface Clock {
         Clock SYSTEM =
                 new Clock() {
@@ -39,7 +39,7 @@ final class DnsRetryLoop {
         void sleep(Duration duration) throws InterruptedException;
     }
 
-    /** A question to DNS. */
+    /** A DNS lookup. */
     interface Lookup<T> {
         T run() throws DnsException;
     }
@@ -50,10 +50,10 @@ final class DnsRetryLoop {
     }
 
     /**
-     * Asks until there is an answer.
+     * Runs a lookup until it succeeds.
      *
-     * @throws DiscoveryException when another question would have the same end, and when the
-     *     patience is over
+     * @throws DiscoveryException if the failure is permanent, the timeout expires, or the thread is
+     *     interrupted
      */
     <T> T retry(Lookup<T> lookup) {
         long deadline = clock.nanoTime() + timeout.toNanos();

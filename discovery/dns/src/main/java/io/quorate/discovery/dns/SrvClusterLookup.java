@@ -20,8 +20,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Members as SRV records name them. Records have no names of members, so these are numbered by
- * their URLs, which is the same for all who ask, in whatever order DNS answers.
+ * Builds the initial cluster from SRV records. The records carry no member names, so members are
+ * numbered in the order of their URLs. All members therefore derive the same names, regardless of
+ * the order of the DNS response.
  */
 final class SrvClusterLookup {
     private static final System.Logger LOG = System.getLogger("io.quorate.discovery.dns");
@@ -32,7 +33,9 @@ final class SrvClusterLookup {
     private final String clusterName;
 
     /**
-     * @param clusterName name of one among several clusters of the domain; may be empty
+     * Creates a lookup.
+     *
+     * @param clusterName the suffix that distinguishes several clusters in one domain; may be empty
      */
     SrvClusterLookup(DnsResolver resolver, String domain, String clusterName) {
         this.resolver = resolver;
@@ -41,10 +44,11 @@ final class SrvClusterLookup {
     }
 
     /**
-     * All that the records name, be their hosts known or not: a member that left one out would
-     * found another cluster than the others.
+     * Returns all members in the records, even those whose hosts do not resolve yet. A member that
+     * omitted one would form a different cluster.
      *
-     * @throws DnsException when DNS cannot say who founds the cluster, or which of them asks
+     * @throws DnsException if the records cannot be read, or the local member cannot be identified
+     *     yet
      */
     InitialCluster resolve(DiscoveryEnv env) throws DnsException {
         SortedMap<String, SrvRecord> byUrl = new TreeMap<>();
@@ -61,7 +65,7 @@ final class SrvClusterLookup {
         return new InitialCluster(members, env.token(), localName);
     }
 
-    /** Of both kinds; one that there is no record of may be missing. */
+    /** Returns the TLS and the plaintext records. One of the two sets may be absent. */
     private List<SrvRecord> targets() throws DnsException {
         List<SrvRecord> targets = new ArrayList<>();
         List<DnsException> notFound = new ArrayList<>();
@@ -83,7 +87,7 @@ final class SrvClusterLookup {
         return target.scheme() + "://" + target.hostName() + ":" + target.port();
     }
 
-    /** The URL in the records that leads to the member that asks (DN-04). */
+    /** Returns the URL in the records that refers to the local member. */
     private String findLocalUrl(DiscoveryEnv env, SortedMap<String, SrvRecord> byUrl)
             throws DnsException {
         String advertised = env.peerUrls().getFirst();
@@ -107,9 +111,11 @@ final class SrvClusterLookup {
         if (matches.isEmpty() && lookupFailure != null) throw lookupFailure;
         throw new DiscoveryException(
                 matches.isEmpty()
-                        ? "cannot find local etcd member \"%s\" in SRV records; none of %s leads to %s"
+                        ? "cannot find local etcd member \"%s\" in SRV records; none of %s resolves to %s"
                                 .formatted(env.name(), byUrl.keySet(), advertised)
-                        : "the SRV records %s all lead to %s; leave one of them"
+                                .formatted(env.name(), byUrl.keySet(), advertised)
+                        : "the SRV records %s all resolve to %s; keep only one of them"
+                                .formatted(matches, advertised)
                                 .formatted(matches, advertised));
     }
 

@@ -52,7 +52,7 @@ class DnsDiscoveryTest extends DiscoveryContract {
         return false;
     }
 
-    /** A record has one URL. */
+    /** SRV discovery supports one URL per member. */
     @Override
     protected Map<String, List<String>> members() {
         Map<String, List<String>> members = new TreeMap<>(super.members());
@@ -78,7 +78,7 @@ class DnsDiscoveryTest extends DiscoveryContract {
         return Map.of("srv", "example.com", "name-server", nameServer.url());
     }
 
-    /** By its address, whatever the others are called and however the records are turned. */
+    /** The result must not depend on host names or on the order of the records. */
     @Test
     @Tag("DN-04")
     void memberIdentifiesItselfByAddress() {
@@ -108,17 +108,17 @@ class DnsDiscoveryTest extends DiscoveryContract {
         nameServer.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
         assertEquals(
                 "cannot find local etcd member \"q\" in SRV records; none of"
-                        + " [http://a.example.com:2380] leads to http://10.0.0.1:7001",
+                        + " [http://a.example.com:2380] resolves to http://10.0.0.1:7001",
                 failureMessage("http://10.0.0.1:7001"));
         assertTrue(failureMessage("https://10.0.0.1:2380").contains("has scheme mismatch"));
         nameServer.serve(
                 PLAIN,
                 new Service(0, 0, 2380, "a.example.com"),
                 new Service(0, 0, 2380, "alias.example.com"));
-        assertTrue(failureMessage("http://10.0.0.1:2380").endsWith("leave one of them"));
+        assertTrue(failureMessage("http://10.0.0.1:2380").endsWith("keep only one of them"));
     }
 
-    /** A typing error in the domain ends the start at once. */
+    /** A typo in the domain must fail startup immediately. */
     @Test
     void failsIfDomainHasNoRecords() {
         assertEquals(
@@ -127,7 +127,10 @@ class DnsDiscoveryTest extends DiscoveryContract {
                 failureMessage("http://10.0.0.1:2380"));
     }
 
-    /** The records name this member's host before DNS knows it, then not even the server is up. */
+    /**
+     * At first the name server is down. Then it has the SRV record, and finally also the host's
+     * address.
+     */
     @Test
     void retriesUntilNameServerIsReady() throws IOException {
         nameServer.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));

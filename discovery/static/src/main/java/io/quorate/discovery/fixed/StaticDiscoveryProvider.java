@@ -7,8 +7,8 @@ import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.plugin.Settings;
 
 /**
- * The discovery {@code static}: every member is started with the same list of all (CS-01), the text
- * of {@code --initial-cluster}.
+ * The {@code static} discovery plugin. Every member is started with the same {@code
+ * --initial-cluster}, which lists all of them.
  */
 public final class StaticDiscoveryProvider implements DiscoveryProvider {
     @Override
@@ -28,7 +28,7 @@ public final class StaticDiscoveryProvider implements DiscoveryProvider {
 
     @Override
     public String description() {
-        return "the members that --initial-cluster lists";
+        return "takes the members from --initial-cluster";
     }
 
     @Override

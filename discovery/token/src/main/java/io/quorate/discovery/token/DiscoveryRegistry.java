@@ -3,26 +3,29 @@ package io.quorate.discovery.token;
 import java.util.List;
 import java.util.Optional;
 
-/** Where the members of one token register. Used by one thread, which an interrupt frees. */
+/**
+ * A client for the registrations under one discovery token. Not thread-safe. Blocking methods are
+ * interruptible.
+ */
 interface DiscoveryRegistry extends AutoCloseable {
     /**
-     * What stands there.
+     * The state of the registry.
      *
-     * @param size how many members found the cluster, as text; empty when nobody has said so
-     * @param members those that have registered, the first one first
-     * @param revision of the registry at that moment
+     * @param size the expected cluster size as a string; empty if it has not been set
+     * @param members the members in order of registration
+     * @param revision the registry's revision at the time of the read
      */
     record State(Optional<String> size, List<Entry> members, long revision) {}
 
     /**
-     * A member that has registered.
+     * A registered member.
      *
-     * @param id by which it did
-     * @param value {@code name=url}, or several of these with commas between
+     * @param id the member ID in hexadecimal
+     * @param value one or more comma-separated {@code name=url} pairs
      */
     record Entry(String id, String value) {}
 
-    /** Why the registry gives no answer now, though it may later. */
+    /** Thrown if the registry is temporarily unavailable. */
     final class UnavailableException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -33,13 +36,13 @@ interface DiscoveryRegistry extends AutoCloseable {
 
     State read() throws UnavailableException, InterruptedException;
 
-    /** Registers a member; harmless when it is there already with the same value. */
+    /** Registers a member. Idempotent for the same value. */
     void register(Entry member) throws UnavailableException, InterruptedException;
 
-    /** Waits until a member has registered after this revision; it may also return too early. */
+    /** Blocks until a member registers after the given revision. May return spuriously. */
     void awaitChange(long revision) throws UnavailableException, InterruptedException;
 
-    /** How to put the size there, for people: a command line. */
+    /** Returns a shell command that sets the cluster size, for use in error messages. */
     String setSizeCommand();
 
     @Override

@@ -16,17 +16,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How members find each other at a registry: each registers by its id and waits until as many have
- * as the cluster shall have. The first ones are the founders, and others are refused (DS-02, DS-03,
- * D3-03).
+ * Runs the discovery protocol for one member. The member registers under its ID, and waits until
+ * the number of registrations reaches the cluster size. The earliest registrations form the
+ * cluster, and later members are rejected.
  *
- * <p>A registry that does not answer is asked again, for ever and ever less often (DS-06): the
- * member has nothing better to do.
+ * <p>If the registry is unavailable, requests are retried indefinitely with exponential backoff,
+ * because the member cannot start without it.
  */
 final class DiscoverySession {
     private static final System.Logger LOG = System.getLogger("io.quorate.discovery.token");
 
-    /** From here on the pause does not grow: four minutes and a quarter. */
+    /** Caps the backoff at 256 seconds. */
     private static final int MAX_BACKOFF_EXPONENT = 8;
 
     private final DiscoveryRegistry registry;
@@ -35,18 +35,20 @@ final class DiscoverySession {
     private final Sleeper sleeper;
     private int failures;
 
-    /** Lets time pass. */
+    /** Sleeps; replaced in tests. */
     interface Sleeper {
         void sleep(Duration duration) throws InterruptedException;
     }
 
-    /** A question to the registry. */
+    /** A request to the registry. */
     private interface RegistryOperation<T> {
         T run() throws UnavailableException, InterruptedException;
     }
 
     /**
-     * @param token of the cluster to be founded
+     * Creates a session.
+     *
+     * @param token the token of the new cluster
      */
     DiscoverySession(DiscoveryRegistry registry, DiscoveryEnv env, String token, Sleeper sleeper) {
         this.registry = registry;
@@ -56,9 +58,9 @@ final class DiscoverySession {
     }
 
     /**
-     * Blocks until all founders are there.
+     * Registers this member and blocks until all initial members have registered.
      *
-     * @throws DiscoveryException when this member is none of them
+     * @throws DiscoveryException if this member is not one of them
      */
     InitialCluster join() {
         String id = Long.toHexString(env.memberId(token));
@@ -72,13 +74,13 @@ final class DiscoverySession {
             });
             state = read(self);
             while (state.members().size() < size) state = awaitMoreMembers(state, size, self);
-            return join(state.members().subList(0, size));
+            return toCluster(state.members().subList(0, size));
         } catch (InterruptedException e) {
             throw new DiscoveryException("interrupted while waiting for other members", e);
         }
     }
 
-    /** The registry after somebody else has registered, or some time later. */
+    /** Waits for another registration, or for a timeout, and returns the new state. */
     private State awaitMoreMembers(State state, int size, Entry self) throws InterruptedException {
         int found = state.members().size();
         LOG.log(
@@ -90,7 +92,7 @@ final class DiscoverySession {
             return true;
         });
         State next = read(self);
-        // A service that does not wait must not be asked without a pause.
+        // Avoids a busy loop if the service does not support long polling.
         if (next.members().size() == found) sleeper.sleep(Duration.ofSeconds(1));
         return next;
     }
@@ -100,7 +102,7 @@ final class DiscoverySession {
                 ",", env.peerUrls().stream().map(url -> env.name() + "=" + url).toList());
     }
 
-    /** Looks at the registry, which must have a place for this member. */
+    /** Reads the registry, and fails if the cluster is full without this member. */
     private State read(Entry self) throws InterruptedException {
         State state = withRetries(registry::read);
         int size = clusterSize(state);
@@ -109,7 +111,7 @@ final class DiscoverySession {
         if (position >= size || position < 0 && ids.size() >= size) {
             throw joinFailure(
                     "cluster is full",
-                    "make another token for a new cluster, or add this member to the running one"
+                    "create another token for a new cluster, or add this member to the running one"
                             + " with etcdctl member add");
         }
         return state;
@@ -121,21 +123,20 @@ final class DiscoverySession {
                         .orElseThrow(() ->
                                 joinFailure(
                                         "size key not found",
-                                        "say how many members the cluster shall have: "
-                                                + registry.setSizeCommand()));
+                                        "set the cluster size: " + registry.setSizeCommand()));
         if (text.matches("0*[1-9]\\d{0,3}")) return Integer.parseInt(text);
         throw joinFailure(
                 "size key is bad",
                 "it is \"" + text + "\" and must be a number: " + registry.setSizeCommand());
     }
 
-    private InitialCluster join(List<Entry> members) {
+    private InitialCluster toCluster(List<Entry> members) {
         List<String> values = members.stream().map(Entry::value).toList();
         InitialCluster cluster = InitialCluster.parse(String.join(",", values), token);
         if (cluster.peerUrls().size() != members.size()) {
             throw joinFailure(
                     "found duplicate name",
-                    "give each member a --name of its own and begin with another token: " + values);
+                    "give each member a unique --name and start again with a new token: " + values);
         }
         LOG.log(
                 INFO,
@@ -167,7 +168,7 @@ final class DiscoverySession {
         }
     }
 
-    /** In etcd's words, and with the next step. */
+    /** Returns an exception with etcd's message, followed by the next step. */
     static DiscoveryException joinFailure(String reason, String nextStep) {
         return new DiscoveryException(
                 "failed to join discovery cluster (discovery: " + reason + "); " + nextStep);

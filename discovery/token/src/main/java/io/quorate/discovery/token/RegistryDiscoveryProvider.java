@@ -5,16 +5,17 @@ import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.plugin.Settings;
 
-/** A discovery by a {@link DiscoverySession}; its subclasses say where that takes place. */
+/** Base class of plugins that run a {@link DiscoverySession}. Subclasses provide the registry. */
 abstract class RegistryDiscoveryProvider implements DiscoveryProvider {
     /**
-     * Where members meet.
+     * A registry and the cluster token that it implies.
      *
-     * @param token of the cluster that is founded there
+     * @param registry where the members register
+     * @param token the token of the new cluster
      */
     record Target(DiscoveryRegistry registry, String token) {}
 
-    /** The place that the settings name; nothing is asked of it yet. */
+    /** Creates the target from the plugin's settings, without contacting the registry. */
     abstract Target createTarget(Settings settings);
 
     @Override

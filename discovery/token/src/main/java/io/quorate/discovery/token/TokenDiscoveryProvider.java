@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The discovery {@code token}: members meet at a token among the keys of a running cluster (FL-37
- * to FL-46, D3-01 to D3-04).
+ * The {@code token} discovery plugin (etcd's v3 discovery). Members register under a token in the
+ * keys of an existing cluster.
  */
 public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
@@ -25,7 +25,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
 
     @Override
     public String description() {
-        return "members that meet at --discovery-token in a running cluster";
+        return "registers members under --discovery-token in an existing cluster";
     }
 
     @Override
@@ -34,7 +34,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         ClientConfig config = config(settings);
         settings.rejectUnknown();
         if (token.isEmpty()) {
-            throw new DiscoveryException("there is no token; give one with --discovery-token");
+            throw new DiscoveryException("no token is configured; set --discovery-token");
         }
         return new Target(new V3DiscoveryRegistry(config, token), token);
     }
@@ -78,7 +78,9 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         }
     }
 
-    /** As etcd's clients: files ask for TLS, and so does its being wanted. */
+    /**
+     * As in etcd's clients, TLS is used if it is requested explicitly or if any TLS file is set.
+     */
     private static Optional<ClientTlsConfig> tls(Settings settings) {
         Optional<Path> cert = file(settings, "cert");
         Optional<Path> key = file(settings, "key");
@@ -87,7 +89,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         boolean skipVerify = settings.getBoolean("insecure-skip-tls-verify", false);
         if (cert.isPresent() != key.isPresent()) {
             throw new DiscoveryException(
-                    "--discovery-cert and --discovery-key go together; one of them is missing");
+                    "--discovery-cert and --discovery-key must be set together");
         }
         boolean useTls = cert.isPresent() || caFile.isPresent() || !insecureTransport || skipVerify;
         return useTls

@@ -17,13 +17,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The discovery {@code url}: members meet at a URL, which is a token of a public registry or a
- * directory of any server with the keys of the v2 API (FX-03, DS-02 to DS-09).
+ * The {@code url} discovery plugin (etcd's v2 discovery). Members register at a URL, which is
+ * either a token of a public discovery service or a directory on any server with the v2 keys API.
  */
 public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
-    /** A service that went away without a word is found out in this time. */
+    /** Bounds the time to detect a service that failed without closing the connection. */
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofMinutes(2);
 
     @Override
@@ -33,7 +33,7 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
 
     @Override
     public String description() {
-        return "members that meet at the URL of --discovery";
+        return "registers members at the URL in --discovery";
     }
 
     @Override
@@ -50,7 +50,7 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
         }
         TlsLayer tls = directory.origin().isSecure() ? tlsLayer(caFile) : TlsLayer.DEFAULT;
         var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, proxyUrl);
-        // The whole URL tells the cluster from others (DS-08).
+        // The entire URL is the cluster token.
         return new Target(new V2DiscoveryRegistry(client, url, LONG_POLL_TIMEOUT), url);
     }
 
@@ -60,7 +60,7 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
             HttpUrl url = HttpUrl.parse(text);
             if (!hasUser && !url.origin().isUnixSocket()) return url;
         } catch (InvalidValueException e) {
-            // Told below, without the text, for there may be a password in it.
+            // Reported below without the URL, which may contain a password.
         }
         throw new DiscoveryException(
                 flag
@@ -69,7 +69,9 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
     }
 
     /**
-     * @param caFile file of those that may have signed the server's; empty for the system roots
+     * Creates the TLS layer.
+     *
+     * @param caFile the CA file for verifying the server; empty for the system roots
      */
     private static TlsLayer tlsLayer(String caFile) {
         Optional<Path> file = caFile.isEmpty() ? Optional.empty() : Optional.of(Path.of(caFile));
@@ -79,7 +81,8 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
         try {
             return TlsLayer.of(tls.context().getSocketFactory());
         } catch (IOException | GeneralSecurityException e) {
-            throw new DiscoveryException("cannot trust " + caFile + ": " + e.getMessage(), e);
+            throw new DiscoveryException(
+                    "cannot load the CA file " + caFile + ": " + e.getMessage(), e);
         }
     }
 }

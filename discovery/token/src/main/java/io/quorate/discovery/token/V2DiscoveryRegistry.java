@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A directory of the v2 API as a registry: {@code _config/size} and a key for each member (DS-01,
- * DS-02).
+ * A registry stored in a directory of the v2 keys API (etcd's v2 discovery protocol): {@code
+ * _config/size}, and one key per member.
  */
 final class V2DiscoveryRegistry implements DiscoveryRegistry {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
@@ -41,7 +41,9 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     private final Duration longPollTimeout;
 
     /**
-     * @param longPollTimeout for a change, after which the service is asked anew
+     * Creates a registry.
+     *
+     * @param longPollTimeout the timeout of one long poll, after which the directory is read again
      */
     V2DiscoveryRegistry(HttpClient client, String url, Duration longPollTimeout) {
         this.longPollTimeout = longPollTimeout;
@@ -51,15 +53,15 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     }
 
     /**
-     * What the service has said.
+     * A response of the keys API.
      *
-     * @param errorCode etcd's code; 0 for none
-     * @param node that was asked for; empty with an error
-     * @param index of the last change that it knows
+     * @param errorCode etcd's error code; 0 on success
+     * @param node the requested node; empty on error
+     * @param index the service's current index
      */
     record KeysResponse(int errorCode, Map<?, ?> node, long index) {
         KeysResponse {
-            if (node == null) throw new IllegalArgumentException("an answer without a node");
+            if (node == null) throw new IllegalArgumentException("the response has no node");
             if (node.get("nodes") instanceof List<?> all
                     && !all.stream().allMatch(Map.class::isInstance)) {
                 throw new IllegalArgumentException("a node is not a JSON object");
@@ -70,7 +72,9 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     /**
      * A key.
      *
-     * @param createdIndex the index of the change that made it
+     * @param name the last segment of its path
+     * @param value its value
+     * @param createdIndex the index at which it was created
      */
     record Node(String name, String value, long createdIndex) {}
 
@@ -83,7 +87,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         KeysResponse directoryResponse = request("", "");
         if (directoryResponse.errorCode == KEY_NOT_FOUND) {
             throw DiscoverySession.joinFailure(
-                    "token not found", "make another one: " + setSizeCommand());
+                    "token not found", "create a new one: " + setSizeCommand());
         }
         List<Entry> members =
                 nodes(directoryResponse.node).stream()
@@ -99,7 +103,8 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         String form = "value=" + URLEncoder.encode(member.value(), StandardCharsets.UTF_8);
         KeysResponse response = request("/" + member.id() + "?prevExist=false", form);
         if (response.errorCode != NODE_EXISTS) return;
-        // An earlier attempt of this member has come through, or its addresses are taken.
+        // Either an earlier attempt of this member succeeded, or another member has the same peer
+        // URLs.
         KeysResponse existing = request("/" + member.id(), "");
         if (existing.errorCode == 0 && node(existing.node).value.equals(member.value())) return;
         throw DiscoverySession.joinFailure(
@@ -114,7 +119,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         try {
             send(query, "", longPollTimeout);
         } catch (SocketTimeoutException e) {
-            // Nothing has changed, or nobody is there: the next question will tell.
+            // Either nothing changed or the service is down. The next read distinguishes the two.
         } catch (IOException e) {
             throw unavailable(e);
         }
@@ -166,7 +171,8 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
             throw unavailable(e);
         }
         if (response.status() >= 500) {
-            throw new UnavailableException("the service answers with " + response.status(), null);
+            throw new UnavailableException(
+                    "the discovery service returned HTTP status " + response.status(), null);
         }
         return parseResponse(response.status(), response.header("X-Etcd-Index"), response.text());
     }
@@ -174,10 +180,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     private UnavailableException unavailable(IOException e) {
         if (e instanceof ConnectException || e instanceof UnknownHostException) {
             return new UnavailableException(
-                    "cannot connect to "
-                            + location.origin().hostPort()
-                            + ", or to the proxy before it",
-                    e);
+                    "cannot connect to " + location.origin().hostPort() + " or to its proxy", e);
         }
         String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new UnavailableException(reason, e);
@@ -197,16 +200,17 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
             }
             throw DiscoverySession.joinFailure(
                     fields.get("message") + " (" + fields.get("cause") + ")",
-                    "look at what " + directory + " is and who may write there");
+                    "check that " + directory + " is a discovery URL and is writable");
         } catch (ClassCastException | IllegalArgumentException e) {
             throw DiscoverySession.joinFailure(
                     "bad discovery endpoint",
-                    "%s answers with %d and no keys of etcd's v2 API; look at --discovery"
+                    "%s returned HTTP status %d, but no response of etcd's v2 keys API; check --discovery"
+                            .formatted(directory, status)
                             .formatted(directory, status));
         }
     }
 
-    /** Those of a directory, without the hidden ones. */
+    /** Returns the children of a directory, except hidden ones. */
     static List<Node> nodes(Map<?, ?> directory) {
         List<Node> nodes = new ArrayList<>();
         if (directory.get("nodes") instanceof List<?> all) {

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The keys of a running cluster as a registry (D3-01). */
+/** A registry stored as keys in an existing cluster (etcd's v3 discovery protocol). */
 final class V3DiscoveryRegistry implements DiscoveryRegistry {
-    /** What no later attempt would change. */
+    /** Errors that a retry cannot resolve. */
     private static final Set<Status.Code> NON_RETRYABLE =
             Set.of(
                     Status.Code.INVALID_ARGUMENT,
@@ -66,7 +66,9 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
                 keyValue.getValue().toStringUtf8().strip());
     }
 
-    /** The end of all keys that begin with {@code members}: its last character is a slash. */
+    /**
+     * Returns the range end of the members prefix: its trailing slash is incremented to {@code 0}.
+     */
     private ByteString membersPrefixEnd() {
         return ByteString.copyFromUtf8(
                 membersPrefix.substring(0, membersPrefix.length() - 1) + "0");
@@ -89,7 +91,8 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
             try (Watch watch = client.watch(request)) {
                 return watch.next();
             } catch (WatchCanceledException e) {
-                // Most likely the cluster was compacted, after a change that is to be read then.
+                // Most likely the revision was compacted after a change, so the caller must read
+                // again.
                 return Optional.empty();
             }
         });
@@ -108,7 +111,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
             String description = String.valueOf(e.getStatus().getDescription());
             if (NON_RETRYABLE.contains(e.getStatus().getCode())) {
                 throw DiscoverySession.joinFailure(
-                        description, "look at --discovery-user, its password and what it may do");
+                        description, "check --discovery-user, its password and its permissions");
             }
             throw new UnavailableException(description, e);
         }

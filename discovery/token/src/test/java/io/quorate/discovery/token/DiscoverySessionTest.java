@@ -29,7 +29,7 @@ class DiscoverySessionTest {
     private final List<Long> backoffSeconds = new ArrayList<>();
     private String size = "3";
 
-    /** How many more questions get no answer. */
+    /** The number of upcoming requests that fail as unavailable. */
     private int remainingFailures;
 
     @Test
@@ -50,12 +50,12 @@ class DiscoverySessionTest {
     void earliestRegistrationsFormTheCluster() {
         registerAll("a", "b", "c");
         assertEquals(
-                "failed to join discovery cluster (discovery: cluster is full); make another token"
-                        + " for a new cluster, or add this member to the running one with etcdctl"
+                "failed to join discovery cluster (discovery: cluster is full); create another"
+                        + " token for a new cluster, or add this member to the running one with etcdctl"
                         + " member add",
                 failureMessage("d"));
         assertEquals(3, members.size());
-        // One that was there and asks again, after a crash, still has its place.
+        // A registered member that retries after a crash keeps its position.
         assertEquals("a=http://a:1,b=http://b:1,c=http://c:1", join("b").toString());
     }
 
@@ -65,7 +65,7 @@ class DiscoverySessionTest {
         }
     }
 
-    /** Two came at once, and only one of them was in time. */
+    /** Two members register concurrently for the last position. */
     @Test
     void memberThatLosesRegistrationRaceIsRejected() {
         size = "1";
@@ -89,7 +89,7 @@ class DiscoverySessionTest {
         members.add(new Entry("1", "a=http://other:1"));
         assertEquals(
                 "failed to join discovery cluster (discovery: found duplicate name); give each"
-                        + " member a --name of its own and begin with another token:"
+                        + " member a unique --name and start again with a new token:"
                         + " [a=http://other:1, a=http://a:1]",
                 failureMessage("a"));
     }
@@ -105,7 +105,10 @@ class DiscoverySessionTest {
                 failureMessage("a"));
     }
 
-    /** Away at first, and away again while the member waits: the pauses begin anew. */
+    /**
+     * The registry is unavailable at first, and again while the member waits. The backoff resets in
+     * between.
+     */
     @Test
     @Tag("DS-06")
     void unavailableRegistryIsRetriedWithExponentialBackoff() {
@@ -153,7 +156,7 @@ class DiscoverySessionTest {
         return name + "=http://" + name + ":1";
     }
 
-    /** A registry in the heap; others come when somebody waits for them. */
+    /** An in-memory registry. Each {@code awaitChange} registers one pending member. */
     private class InMemoryRegistry implements DiscoveryRegistry {
         @Override
         public State read() throws UnavailableException {
@@ -176,7 +179,7 @@ class DiscoverySessionTest {
         private void failIfUnavailable() throws UnavailableException {
             if (remainingFailures == 0) return;
             remainingFailures--;
-            throw new UnavailableException("away", null);
+            throw new UnavailableException("unavailable", null);
         }
 
         @Override

@@ -11,7 +11,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** An HTTP server with an answer for each line that a test expects. */
+/** An HTTP server that returns a predefined response for each expected request. */
 final class StubHttpServer implements AutoCloseable {
     private final ServerSocket socket;
     private final Map<String, String> responses =
@@ -28,15 +28,17 @@ final class StubHttpServer implements AutoCloseable {
     }
 
     /**
-     * @param request method, target and body, with blanks between
-     * @param response status and any headers, separated by CRLF; then LF and the body
+     * Sets the response to a request.
+     *
+     * @param request the method, target and body, separated by spaces
+     * @param response the status and any headers, separated by CRLF, followed by LF and the body
      */
     StubHttpServer stub(String request, String response) {
         responses.put(request, response);
         return this;
     }
 
-    /** What happens when something is put, before that is answered. */
+    /** Sets an action that runs on each PUT, before the response is sent. */
     void onPut(Runnable action) {
         onPut = action;
     }
@@ -47,7 +49,7 @@ final class StubHttpServer implements AutoCloseable {
                 String request = readRequest(client);
                 if (request.startsWith("PUT")) onPut.run();
                 String response =
-                        responses.getOrDefault(request, "404 Not Found\nno answer for " + request);
+                        responses.getOrDefault(request, "404 Not Found\nno stub for " + request);
                 int end = response.replace("\r\n", "  ").indexOf('\n');
                 String body = response.substring(end + 1);
                 client.getOutputStream()
@@ -56,7 +58,7 @@ final class StubHttpServer implements AutoCloseable {
                                         .formatted(response.substring(0, end), body.length(), body)
                                         .getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                // The client went away, or the test has ended.
+                // The client disconnected, or the test has ended.
             }
         }
     }

@@ -28,7 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** What is said to a server of the v2 API, and how its answers are taken. */
+/** Tests the requests sent to a v2 keys API, and the handling of its responses. */
 @Timeout(60)
 class UrlDiscoveryTest {
     private static final String SIZE_RESPONSE =
@@ -77,7 +77,7 @@ class UrlDiscoveryTest {
         assertEquals(server.url() + "/t", cluster.token());
     }
 
-    /** A start that was cut off has registered already. */
+    /** An earlier, interrupted start may already have registered the member. */
     @Test
     @Tag("DS-05")
     void existingIdIsAcceptedOnlyWithSameValue() {
@@ -103,8 +103,7 @@ class UrlDiscoveryTest {
         String unknown = failureMessage();
         assertTrue(
                 unknown.endsWith(
-                        "(discovery: size key not found); say how many members the cluster"
-                                + " shall have: curl -X PUT "
+                        "(discovery: size key not found); set the cluster size: curl -X PUT "
                                 + server.url()
                                 + "/t/_config/size -d value=3"),
                 unknown);
@@ -144,7 +143,7 @@ class UrlDiscoveryTest {
         assertEquals("a=http://a:1,b=http://b:1", discover().toString());
     }
 
-    /** The machine of a service that loses its power closes no connection. */
+    /** A service whose machine loses power does not close its connections. */
     @Test
     @Tag("DS-06")
     void longPollTimesOutAfterResponseHeaders() throws Exception {
@@ -165,7 +164,7 @@ class UrlDiscoveryTest {
             client.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
             client.getInputStream().readAllBytes();
         } catch (IOException e) {
-            // The client has given up, as it should.
+            // Expected: the client timed out.
         }
     }
 

@@ -12,12 +12,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Fills parameters of the types {@link EmbeddedServer} (in memory) and {@link EmbeddedCluster} (of
- * three), and closes them afterwards.
+ * JUnit extension that resolves parameters of type {@link EmbeddedServer} (in memory) and {@link
+ * EmbeddedCluster} (three members), and closes them afterwards.
  *
- * <p>Each test has a new one, which its constructor and its {@code @BeforeEach} and
- * {@code @AfterEach} methods share. One that a {@code @BeforeAll} method has asked for serves all
- * tests of the class instead. Tests may run in parallel.
+ * <p>Each test gets a new instance, which it shares with the test class constructor and with its
+ * {@code @BeforeEach} and {@code @AfterEach} methods. An instance injected into a
+ * {@code @BeforeAll} method is instead shared by all tests of the class. Supports parallel test
+ * execution.
  */
 public final class EmbeddedExtension implements ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedExtension.class);
@@ -38,7 +39,10 @@ public final class EmbeddedExtension implements ParameterResolver {
         return FACTORIES.containsKey(parameter.getParameter().getType());
     }
 
-    /** A store looks into those of its class first, and closes what it holds when it ends. */
+    /**
+     * Returns the instance for the current scope. A JUnit store falls back to the store of the test
+     * class, and closes its values when its scope ends.
+     */
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return context.getStore(NAMESPACE)

@@ -9,7 +9,7 @@ import org.rocksdb.WriteBatchWithIndex;
 
 import java.util.Arrays;
 
-/** Turns a batch into one write of RocksDB and counts what is live. */
+/** Converts a batch to one RocksDB write, and tracks the size of the live data. */
 final class BatchWriter implements AutoCloseable {
     private final RocksDatabase database;
     private final WriteBatchWithIndex writes = new WriteBatchWithIndex(true);
@@ -32,7 +32,7 @@ final class BatchWriter implements AutoCloseable {
                 }
             }
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot gather a batch", e);
+            throw RocksDatabase.translate("cannot buffer the batch", e);
         }
     }
 
@@ -71,7 +71,7 @@ final class BatchWriter implements AutoCloseable {
         }
     }
 
-    /** Writes it all with its position; visible on return. */
+    /** Writes the batch and its log position atomically. The changes are visible on return. */
     CommitMetadata write(LogPosition position) {
         CommitMetadata after = new CommitMetadata(position, liveBytes);
         try (org.rocksdb.WriteOptions options =

@@ -5,10 +5,11 @@ import io.quorate.spi.storage.LogPosition;
 import java.nio.ByteBuffer;
 
 /**
- * What is written together with each batch, under a key before all others.
+ * The metadata that is written atomically with each batch, under a key that sorts before all
+ * others.
  *
- * @param applied the batch's position
- * @param liveBytes length of all keys and values
+ * @param applied the log position of the batch
+ * @param liveBytes the total size of all keys and values
  */
 record CommitMetadata(LogPosition applied, long liveBytes) {
     static final byte[] KEY = {0};

@@ -20,8 +20,9 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * One RocksDB with its options. It writes no log of its own: what was not flushed is replayed from
- * the Raft log, so a flush is what makes commits durable.
+ * A reference-counted RocksDB instance and its options. RocksDB's WAL is disabled, because the
+ * engine replays unflushed commits from the Raft log. A memtable flush is therefore what makes
+ * commits durable.
  */
 final class RocksDatabase implements AutoCloseable {
     static {
@@ -37,7 +38,7 @@ final class RocksDatabase implements AutoCloseable {
     private final ReadOptions readOptions = new ReadOptions().setVerifyChecksums(true);
     private final RocksDB rocks;
     private int references = 1; // guarded by this
-    private boolean deleteOnClose; // guarded by this: its files go with it
+    private boolean deleteOnClose; // guarded by this
 
     RocksDatabase(Path path, long cacheBytes, long memtableBytes) {
         this.path = path;
@@ -74,12 +75,12 @@ final class RocksDatabase implements AutoCloseable {
         return readOptions;
     }
 
-    /** Another user; the database closes after the last. */
+    /** Adds a reference. */
     synchronized void retain() {
         references++;
     }
 
-    /** Fewer users by one. */
+    /** Releases a reference. The last release closes the database. */
     void release() {
         synchronized (this) {
             if (--references > 0) return;
@@ -94,7 +95,7 @@ final class RocksDatabase implements AutoCloseable {
         if (deleteOnClose) delete(path);
     }
 
-    /** Has its files removed when the last user is gone. */
+    /** Arranges for the files to be deleted when the last reference is released. */
     synchronized void markForDeletion() {
         deleteOnClose = true;
     }
@@ -148,7 +149,7 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Which of the four meanings a failure has. */
+    /** Converts a RocksDB error to the matching {@link StorageException}. */
     static StorageException translate(String operation, RocksDBException e) {
         String message = operation + ": " + e.getMessage();
         Status status = e.getStatus();
@@ -164,7 +165,7 @@ final class RocksDatabase implements AutoCloseable {
                     message + "; restore the member from its peers or a backup", e);
         }
         return new StorageException.FatalException(
-                message + "; check the disk, restart this member", e);
+                message + "; check the disk, then restart this member", e);
     }
 
     static void delete(Path path) {

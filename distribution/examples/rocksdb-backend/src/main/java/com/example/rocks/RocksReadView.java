@@ -14,7 +14,10 @@ import org.rocksdb.Snapshot;
 import java.util.Arrays;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/** A snapshot of the state. Native memory must not go under a reader, hence the lock. */
+/**
+ * A read view on a RocksDB snapshot. A read-write lock prevents native memory from being freed
+ * during a read.
+ */
 final class RocksReadView implements ReadView {
     private final RocksStateStore store;
     private final RocksDatabase database;
@@ -101,7 +104,7 @@ final class RocksReadView implements ReadView {
             database.retain();
         }
 
-        /** Behind the last key of a keyspace. */
+        /** Returns the first stored key after a keyspace. */
         private static byte[] upperBound(Keyspace keyspace) {
             return keyspace.id() == 255
                     ? new byte[] {2}

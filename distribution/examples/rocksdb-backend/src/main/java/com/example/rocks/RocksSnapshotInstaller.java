@@ -10,7 +10,7 @@ import org.rocksdb.WriteBatch;
 
 import java.util.Arrays;
 
-/** A new state on its way into a database of its own, a small write batch at a time. */
+/** Installs a snapshot into a new database, in small write batches. */
 final class RocksSnapshotInstaller implements SnapshotInstaller {
     private static final long BATCH_BYTES = 1 << 20;
 
@@ -33,17 +33,19 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     @Override
     public void put(Keyspace keyspace, byte[] key, byte[] value) {
         requireOpen();
-        if (prepared != null) throw new IllegalStateException("the new state is prepared");
+        if (prepared != null) {
+            throw new IllegalStateException("the snapshot is already prepared; commit it");
+        }
         int id = keyspace.id();
         if (id < lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) <= 0) {
-            throw new IllegalArgumentException("install feed is not ascending");
+            throw new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
         }
         lastId = id;
         lastKey = key;
         try {
             batch.put(RocksStateStore.key(keyspace, key), value);
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot gather an install", e);
+            throw RocksDatabase.translate("cannot buffer the snapshot", e);
         }
         liveBytes += key.length + value.length;
         if (batch.getDataSize() > BATCH_BYTES) write();
@@ -58,7 +60,10 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
         batch.clear();
     }
 
-    /** Here a full disk can still be refused. */
+    /**
+     * Flushes the new database, so that a full disk is detected while the snapshot can still be
+     * rejected.
+     */
     @Override
     public void prepare() {
         requireOpen();
@@ -67,7 +72,7 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
         try {
             batch.put(CommitMetadata.KEY, meta.encode());
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot gather an install", e);
+            throw RocksDatabase.translate("cannot buffer the snapshot", e);
         }
         write();
         try {

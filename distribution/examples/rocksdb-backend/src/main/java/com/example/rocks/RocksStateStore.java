@@ -25,9 +25,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
- * The state in RocksDB: a row's key is a one, the id of its keyspace, and its key. A commit is one
- * write batch, a force is a flush, a view is a snapshot, an install is another database that takes
- * the place of the first by a rename of {@code CURRENT-DB}.
+ * A {@link StateStore} on RocksDB. A stored key is the byte 1, the keyspace ID, and the key. A
+ * commit is one write batch, a sync is a memtable flush, and a view is a RocksDB snapshot. A
+ * snapshot install fills a new database, and switches to it by atomically replacing the {@code
+ * CURRENT-DB} file.
  */
 final class RocksStateStore implements StateStore {
     private static final String POINTER_FILE = "CURRENT-DB";
@@ -69,15 +70,15 @@ final class RocksStateStore implements StateStore {
             database.release();
             throw new StorageException.CorruptionException(
                     database.path()
-                            + " lost commits that it had made durable; restore the member from its"
+                            + " has lost durable commits; restore the member from its"
                             + " peers or a backup",
                     null);
         }
     }
 
     /**
-     * Writes the pointer of a new directory. It precedes the stamp and the first database, so where
-     * either exists, a missing pointer is corruption.
+     * Writes the pointer file of a new directory. It precedes the format marker and the first
+     * database, so if either exists, a missing pointer file means corruption.
      */
     private void create() throws IOException {
         for (Path entry : env.io().list(env.directory())) {
@@ -111,11 +112,12 @@ final class RocksStateStore implements StateStore {
     }
 
     /**
-     * What {@code CURRENT-DB} says. RocksDB takes damage at the end of its manifest for a write
-     * that was cut short, and opens as of before; so what it has forced is remembered here too.
+     * The content of {@code CURRENT-DB}. RocksDB treats corruption at the end of its manifest as a
+     * torn write and opens an earlier state, so the last synced index is recorded here to detect
+     * that.
      *
-     * @param databaseNumber number of the current one
-     * @param syncedIndex index up to which it is durable at least
+     * @param databaseNumber the number of the active database
+     * @param syncedIndex the log index up to which that database is known to be durable
      */
     private record Pointer(int databaseNumber, long syncedIndex) {
         private static Pointer parse(String line) {
@@ -136,11 +138,11 @@ final class RocksStateStore implements StateStore {
                     path + " is missing; restore the member", null);
         }
         String text = Files.readString(path, StandardCharsets.ISO_8859_1);
-        // Written twice, so that damage shows.
+        // The line is written twice, to detect corruption.
         String[] lines = text.split("\n", -1);
         if (lines.length == 2 && lines[0].equals(lines[1])) return Pointer.parse(lines[0]);
         throw new StorageException.CorruptionException(
-                path + " is damaged; restore the member", null);
+                path + " is corrupt; restore the member", null);
     }
 
     private void updatePointer(RocksDatabase current, LogPosition synced) throws IOException {
@@ -175,12 +177,15 @@ final class RocksStateStore implements StateStore {
     }
 
     private void requireUsable() {
-        if (closed) throw new StorageException.ClosedException("state store rocks");
+        if (closed) throw new StorageException.ClosedException("RocksDB state store");
         StorageException failed = failure.get();
         if (failed != null) throw failed;
     }
 
-    /** After a failed write, or a failed read, nobody knows what is there. */
+    /**
+     * Fails the store permanently on a fatal error or corruption, because its content is then
+     * unknown. Returns its argument.
+     */
     StorageException reportIfFatal(StorageException e) {
         boolean permanent =
                 e instanceof StorageException.FatalException
@@ -207,7 +212,10 @@ final class RocksStateStore implements StateStore {
         requireUsable();
         if (position.index() < meta.applied().index()) {
             throw new IllegalArgumentException(
-                    "commit at index " + position.index() + " after " + meta.applied().index());
+                    "cannot commit at index "
+                            + position.index()
+                            + ": already at index "
+                            + meta.applied().index());
         }
         try (BatchWriter writer = new BatchWriter(database, meta)) {
             writer.apply(batch);
@@ -237,7 +245,10 @@ final class RocksStateStore implements StateStore {
         }
     }
 
-    /** On the flusher's thread: an interrupt of a caller must not close the file. */
+    /**
+     * Records a completed flush. Runs on the flush thread, where an interrupt of the caller cannot
+     * close the file.
+     */
     private synchronized void markSynced(RocksDatabase target, LogPosition position) {
         if (target != database) return;
         try {
@@ -258,7 +269,7 @@ final class RocksStateStore implements StateStore {
     public synchronized SnapshotInstaller beginInstall(LogPosition position) {
         requireUsable();
         if (installing) {
-            throw new IllegalStateException("another install is open; close it first");
+            throw new IllegalStateException("another snapshot installer is open; close it first");
         }
         lastDatabaseNumber++;
         RocksDatabase target = openDatabase(lastDatabaseNumber);
@@ -270,7 +281,7 @@ final class RocksStateStore implements StateStore {
         installing = false;
     }
 
-    /** Puts a filled and flushed database in the place of the present one. */
+    /** Replaces the active database with a loaded and flushed one. */
     synchronized void replace(RocksDatabase installed, CommitMetadata installedMeta) {
         requireUsable();
         IoThread thread = new IoThread("rocks-install");

@@ -7,7 +7,7 @@ import io.quorate.spi.storage.StorageProvider;
 
 import java.util.Set;
 
-/** A state store on RocksDB. The Raft log stays with another plugin. */
+/** Provides a state store on RocksDB. Another plugin must provide the Raft log. */
 public final class RocksStorageProvider implements StorageProvider {
     static final String NAME = "rocks";
 
@@ -43,7 +43,7 @@ public final class RocksStorageProvider implements StorageProvider {
 
     @Override
     public RaftLog openLog(StorageEnv env) {
-        throw new UnsupportedOperationException("plugin rocks holds no Raft log");
+        throw new UnsupportedOperationException("plugin rocks does not provide a Raft log");
     }
 
     @Override

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Records the start-up caches of the image and the packages. A cache holds for jars of one path and
- * one time, so the programs run inside the image's own root. A user namespace allows that without
- * privileges or a container engine.
+ * Records the AOT caches for the image and the packages. A cache is valid only for jars with the
+ * same paths and modification times, so the training runs execute in a chroot of the image. A user
+ * namespace makes that possible without privileges or a container engine.
  */
 final class AotCaches {
     private static final String CHROOT_SCRIPT =
@@ -20,19 +20,19 @@ final class AotCaches {
             """;
 
     /**
-     * The caches go to other machines: they must hold no code for this one's processor, nor depend
-     * on how much memory it has.
+     * The caches are used on other machines, so they must not contain CPU-specific code or depend
+     * on the host's memory size.
      */
     private static final String PORTABLE_OPTIONS =
             "QUORATE_JAVA_OPTS=-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:MaxRAM=8g";
 
     private AotCaches() {}
 
-    /** Leaves the root with the modes and times that it is packed with. */
+    /** Records the caches if possible, and leaves the root with normalized modes and timestamps. */
     static void record(StagingArea staging, Consumer<String> log) throws IOException {
         FileTrees.normalize(staging.root());
         if (!canChroot(staging, log)) return;
-        log.accept("recording start-up caches");
+        log.accept("recording AOT caches");
         for (String command : List.of("etcd", "etcdctl")) {
             if (!Files.exists(staging.home().resolve("bin").resolve(command))) continue;
             try {
@@ -45,8 +45,9 @@ final class AotCaches {
                 Path logFile = staging.home().resolve("lib/" + command + ".aot.log");
                 if (!Files.exists(logFile)) throw e;
                 log.accept(
-                        command
-                                + " gets no AOT cache; its training run failed:\n"
+                        "skipping the AOT cache of "
+                                + command
+                                + " because its training run failed:\n"
                                 + Files.readString(logFile));
                 Files.delete(logFile);
             }
@@ -63,8 +64,8 @@ final class AotCaches {
             return true;
         } catch (PackagingException | IOException e) {
             log.accept(
-                    "no start-up caches are made, so starts will be slower; allow user namespaces"
-                            + " for them: "
+                    "skipping the AOT caches, so start-up will be slower; enable user namespaces to"
+                            + " record them: "
                             + e.getMessage());
             return false;
         }

@@ -10,8 +10,9 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * The little of Linux that the image has, copied from this machine: a shell, the commands that our
- * scripts and a look around need, and the shared libraries of these and of the Java runtime.
+ * Builds the image's minimal Linux root filesystem from the build host: a shell, the commands
+ * needed by the start scripts and for debugging, and the shared libraries of these commands and of
+ * the Java runtime.
  */
 final class BaseFilesystem {
     private static final List<String> COMMANDS =
@@ -30,14 +31,17 @@ final class BaseFilesystem {
                     "sed",
                     "sleep");
 
-    /** What no ldd names: look-up of hosts in a glibc before 2.34, and C++ for native plugins. */
+    /**
+     * Libraries that ldd does not report: NSS modules for glibc before 2.34, and the C++ runtime
+     * for native plugins.
+     */
     private static final List<String> EXTRA_LIBRARIES =
             List.of("libnss_files.so.2", "libnss_dns.so.2", "libstdc++.so.6", "libgcc_s.so.1");
 
     private static final List<String> DATA_PATHS =
             List.of("/etc/os-release", "/usr/lib/locale/C.utf8", "/usr/share/common-licenses");
 
-    /** Libraries of the runtime for screens and sound, which no server loads. */
+    /** The runtime's graphics and sound libraries, which the server never loads. */
     private static final String DESKTOP_LIBRARIES =
             "lib(j?awt|font|freetype|javajpeg|jsound|lcms|mlib|splash).*";
 
@@ -50,7 +54,7 @@ final class BaseFilesystem {
         this.root = root;
     }
 
-    /** Fills a root, and tells where its files are from. */
+    /** Populates the root filesystem and returns the SBOM components of the copied files. */
     static List<SbomComponent> copy(Path runtime, Path root) throws IOException {
         BaseFilesystem system = new BaseFilesystem(root);
         List<Path> binaries = system.addCommands();

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The container image, as {@code docker save} writes one: an OCI layout with Docker's older {@code
- * manifest.json} beside it, and layers that are not compressed. It is laid out as etcd's (PK-06).
+ * Writes the container image in the format of {@code docker save}: an OCI image layout with
+ * uncompressed layers, plus Docker's legacy {@code manifest.json}. Paths inside the image match
+ * those of etcd's image.
  */
 final class ContainerImage {
-    /** The number that "distroless" images give their user without privileges. */
+    /** The UID of the non-root user in distroless images. */
     private static final int NONROOT_UID = 65532;
 
     private static final String MEDIA_TYPE_PREFIX = "application/vnd.oci.image.";
@@ -27,7 +28,7 @@ final class ContainerImage {
         this.layout = staging.work().resolve("image");
     }
 
-    /** A file of the layout, which is found by its checksum. */
+    /** A content-addressed file in the OCI layout. */
     private record Blob(String type, String sha256, long bytes) {
         String digest() {
             return "sha256:" + sha256;
@@ -42,7 +43,7 @@ final class ContainerImage {
         }
     }
 
-    /** Packs the root of the stage, and returns the archive. */
+    /** Builds the image from the staging root and returns the archive. */
     static Path write(StagingArea staging) throws IOException {
         return new ContainerImage(staging).write();
     }
@@ -74,7 +75,7 @@ final class ContainerImage {
         return archive;
     }
 
-    /** What changes least comes first, so that releases share layers. */
+    /** Builds the layers, least frequently changed first, so that releases can share them. */
     private List<Blob> layers() throws IOException {
         addSystemFiles(staging.root());
         String home = "." + recipe.home();
@@ -102,11 +103,11 @@ final class ContainerImage {
         FileTrees.setMode(root.resolve("tmp"), 01777);
     }
 
-    /** A new volume takes its owner from the folder that it is mounted on (PK-08). */
+    /** Creates the volume mount points. A new volume inherits the owner of its mount point. */
     private Path volumes() throws IOException {
         Path root = staging.work().resolve("volumes");
         Path workingDirectory = Files.createDirectories(root.resolve("var/lib/etcd"));
-        // Manuals from the time when the working directory was / run "bin/sh" (SD-68).
+        // Guides written when the image's working directory was / run "bin/sh".
         Files.createSymbolicLink(workingDirectory.resolve("bin"), Path.of("/bin"));
         FileTrees.setMode(workingDirectory, 0755);
         FileTrees.setMode(Files.createDirectory(root.resolve("etcd-data")), 0700);
@@ -146,7 +147,7 @@ final class ContainerImage {
     private void writeIndex(Blob manifest) throws IOException {
         Map<String, String> annotations = new HashMap<>();
         annotations.put("org.opencontainers.image.ref.name", recipe.version());
-        // containerd keeps a name as it is written here, and looks a short one up in this form.
+        // containerd stores this name verbatim, but expands short names to this form on lookup.
         annotations.put("io.containerd.image.name", "docker.io/library/" + tag());
         Map<String, Object> descriptor = new HashMap<>(manifest.descriptor());
         descriptor.put("annotations", annotations);

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs programs of this machine to their end. */
+/** Runs programs of the build host and waits for them. */
 final class ExternalTools {
     private ExternalTools() {}
 
@@ -21,9 +21,9 @@ final class ExternalTools {
     }
 
     /**
-     * Writes an archive that does not show when or by which user it was made.
+     * Writes a tar archive with fixed timestamps, owners and entry order.
      *
-     * @param arguments further options of GNU tar, then names in the folder
+     * @param arguments additional GNU tar options, followed by paths in the directory
      */
     static void tar(Path archive, Path directory, String... arguments) throws IOException {
         ProcessBuilder tar =
@@ -40,8 +40,10 @@ final class ExternalTools {
     }
 
     /**
-     * @return what the program printed, on both streams
-     * @throws PackagingException with that text, when it failed
+     * Runs a program.
+     *
+     * @return its combined standard output and error
+     * @throws PackagingException with that output if the program fails
      */
     static String run(ProcessBuilder command) throws IOException {
         String name = Path.of(command.command().getFirst()).getFileName().toString();
@@ -51,11 +53,11 @@ final class ExternalTools {
             String output = new String(in.readAllBytes(), StandardCharsets.UTF_8);
             if (process.waitFor() == 0) return output;
             throw new PackagingException(
-                    name + " ended with " + process.exitValue() + ": " + output.strip());
+                    name + " exited with code " + process.exitValue() + ": " + output.strip());
         } catch (InterruptedException e) {
             process.destroy();
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while " + name + " ran", e);
+            throw new IOException("interrupted while running " + name, e);
         }
     }
 }

@@ -15,14 +15,20 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Folders of files. All lists are sorted, and no walk follows a link to a folder. */
+/**
+ * Utilities for directory trees. Listings are sorted, and symbolic links to directories are not
+ * followed.
+ */
 final class FileTrees {
-    /** The time of every packed file. A start-up cache holds only while its jars keep theirs. */
+    /**
+     * The modification time of every packaged file. An AOT cache is valid only while its jars keep
+     * their timestamps.
+     */
     static final Instant TIMESTAMP = Instant.parse("2026-01-01T00:00:00Z");
 
     private FileTrees() {}
 
-    /** Where an absolute path is in another root. */
+    /** Resolves an absolute path against another root directory. */
     static Path resolveUnder(Path root, String absolute) {
         return root.resolve(absolute.substring(1));
     }
@@ -55,7 +61,7 @@ final class FileTrees {
         for (Path entry : walk(tree).reversed()) Files.delete(entry);
     }
 
-    /** Gives all entries the one time, and modes that do not depend on the umask. */
+    /** Sets all entries to the fixed timestamp and to modes that do not depend on the umask. */
     static void normalize(Path tree) throws IOException {
         for (Path entry : walk(tree)) {
             if (Files.isSymbolicLink(entry)) continue;
@@ -74,7 +80,7 @@ final class FileTrees {
             new DigestInputStream(in, digest).transferTo(OutputStream.nullOutputStream());
             return HexFormat.of().formatHex(digest.digest());
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has SHA-256", e);
+            throw new AssertionError("every JDK supports SHA-256", e);
         }
     }
 

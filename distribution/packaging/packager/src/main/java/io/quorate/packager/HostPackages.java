@@ -10,15 +10,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds the packages of this machine that files are from, so that scanners know their versions. */
+/**
+ * Maps files of the build host to their Debian packages, so that vulnerability scanners know their
+ * versions.
+ */
 final class HostPackages {
     private static final Path DPKG_INFO_DIRECTORY = Path.of("/var/lib/dpkg/info");
 
     private HostPackages() {}
 
     /**
-     * Names the packages of the files, and puts their copyright and status into a root, where
-     * "distroless" images have them. A file that dpkg does not know is named with its checksum.
+     * Returns the packages that own the files, and writes their status and copyright files to the
+     * root at the paths that distroless images use. A file that dpkg does not know is listed with
+     * its checksum.
      */
     static List<SbomComponent> describe(Set<Path> files, Path root) throws IOException {
         List<SbomComponent> components = new ArrayList<>();
@@ -41,7 +45,7 @@ final class HostPackages {
         return components;
     }
 
-    /** Where /lib is a link to /usr/lib, dpkg may know a file by either name. */
+    /** With a merged {@code /usr}, dpkg may list a file with or without the {@code /usr} prefix. */
     private static boolean isOwned(String file, Set<String> owned) {
         return owned.contains(file)
                 || file.startsWith("/usr/") && owned.contains(file.substring("/usr".length()));

@@ -9,16 +9,21 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Makes the folder of a distribution out of ours, and has its own server judge the result. */
+/**
+ * Derives a distribution's installation directory from the base installation, and validates it by
+ * running its own server binary.
+ */
 final class InstallationAssembler {
-    /** Scripts that go when their module does. */
+    /** Scripts that are removed together with their module. */
     private static final Map<String, String> SCRIPTS_BY_MODULE =
             Map.of(
                     "distribution/etcdctl", "bin/etcdctl",
                     "distribution/etcdutl", "bin/etcdutl",
                     "distribution/packager", "bin/quorate-pack");
 
-    /** A flag that names a plugin, as {@code etcd --help} shows it with its default. */
+    /**
+     * Matches a flag that selects a plugin, with its default, in the output of {@code etcd --help}.
+     */
     private static final Pattern PLUGIN_FLAG =
             Pattern.compile(
                     "--(storage-log|storage-state|transport|discovery-plugin|audit-plugin) '([^"
@@ -32,7 +37,7 @@ final class InstallationAssembler {
         this.home = home;
     }
 
-    /** Fills a new folder, and tells what is in it. */
+    /** Populates a new directory and returns its SBOM. */
     static Sbom assemble(Path base, Recipe recipe, Path directory) throws IOException {
         return new InstallationAssembler(recipe, directory).assemble(base);
     }
@@ -65,7 +70,10 @@ final class InstallationAssembler {
         }
     }
 
-    /** The base may have been used: its data, caches and plugins are not part of a product. */
+    /**
+     * Copies only the shipped files, because the base installation may contain data, caches and
+     * plugins from use.
+     */
     private void copy(Path base) throws IOException {
         List<Path> files =
                 new ArrayList<>(
@@ -89,14 +97,21 @@ final class InstallationAssembler {
         }
     }
 
-    /** The server itself refuses a default of the wrong form, also when it is asked for help. */
+    /**
+     * Checks that the default plugins are installed. The server rejects malformed defaults itself,
+     * even with {@code --help}.
+     */
     private void checkDefaults() throws IOException {
         Matcher pluginFlag = PLUGIN_FLAG.matcher(runEtcd("--help"));
         List<String> plugins = runEtcd("plugins").lines().map(line -> line.split(" ")[0]).toList();
         while (pluginFlag.find()) {
             if (plugins.contains(pluginFlag.group(2))) continue;
             throw new PackagingException(
-                    "the default of --%s is \"%s\", but the plugins are %s; add it, or name another in defaults"
+                    "the default of --%s is \"%s\", but the installed plugins are %s; add the plugin or change the default"
+                            .formatted(
+                                    pluginFlag.group(1),
+                                    pluginFlag.group(2),
+                                    String.join(", ", plugins))
                             .formatted(
                                     pluginFlag.group(1),
                                     pluginFlag.group(2),

@@ -13,13 +13,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a jar says of itself, for those that Maven's graph does not know, or not all of. */
+/**
+ * Derives SBOM components from a jar's own metadata, for jars that Maven's dependency graph does
+ * not cover completely.
+ */
 final class JarMetadata {
     private static final Pattern VERSIONED = Pattern.compile("(.+?)(?:-([0-9].*))?\\.jar");
 
     private JarMetadata() {}
 
-    /** A jar with its checksum and the artifacts that were merged into it. */
+    /** Describes a jar with its checksum and the artifacts that are shaded into it. */
     static SbomComponent describe(Path jar, List<SbomComponent> known) throws IOException {
         String file = jar.getFileName().toString();
         List<SbomComponent> embedded = artifacts(jar);
@@ -42,7 +45,10 @@ final class JarMetadata {
         return SbomComponent.named("library", name.replaceFirst("$1"), name.replaceFirst("$2"));
     }
 
-    /** Maven leaves a file for each artifact; our own merged jar names them in its manifest. */
+    /**
+     * Lists the artifacts in a jar, from its {@code pom.properties} files and the {@code
+     * Merged-Artifacts} manifest attribute of Quorate's shaded jar.
+     */
     private static List<SbomComponent> artifacts(Path jar) throws IOException {
         List<SbomComponent> artifacts = new ArrayList<>();
         try (JarFile file = new JarFile(jar.toFile())) {

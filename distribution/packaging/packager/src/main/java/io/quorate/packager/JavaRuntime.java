@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The small Java runtime of a distribution, linked from the JDK that runs this program. */
+/** Links a minimal Java runtime with jlink from the JDK that runs the packager. */
 final class JavaRuntime {
-    /** What the server and its libraries use; automatic modules do not say so themselves. */
+    /**
+     * The JDK modules that the server and its libraries need. They are listed here because
+     * automatic modules declare no dependencies.
+     */
     private static final String MODULES =
             "java.base,java.compiler,java.desktop,java.instrument,java.logging,java.management,"
                     + "java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,"
@@ -20,12 +23,11 @@ final class JavaRuntime {
 
     private JavaRuntime() {}
 
-    /** Makes the runtime for the jars and plugins of the folder that it will be in. */
+    /** Links a runtime for the jars and plugins in the parent directory of {@code runtime}. */
     static SbomComponent link(Path runtime) throws IOException {
         Path jlink = Path.of(System.getProperty("java.home"), "bin", "jlink");
         if (!Files.isExecutable(jlink)) {
-            throw new PackagingException(
-                    "there is no " + jlink + "; set JAVA_HOME to a whole JDK 25");
+            throw new PackagingException(jlink + " not found; set JAVA_HOME to a full JDK 25");
         }
         ExternalTools.run(
                 jlink.toString(),
@@ -54,14 +56,17 @@ final class JavaRuntime {
         return modules;
     }
 
-    /** Keeps {@code bin/start.sh} from taking another Java, which the caches would not fit. */
+    /**
+     * Makes {@code bin/start.sh} always use this runtime, because the AOT caches are valid only for
+     * it.
+     */
     static void pin(Path runtime) throws IOException {
         Files.writeString(
                 runtime.resolve("pinned"),
-                "The commands use this runtime, whatever JAVA_HOME says.\n");
+                "The start scripts use this runtime and ignore JAVA_HOME.\n");
     }
 
-    /** The processor, as Go and images call it. */
+    /** Returns the CPU architecture by its Go and OCI name. */
     static String architecture() {
         return System.getProperty("os.arch").replace("aarch64", "arm64");
     }

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Writes maps, lists, texts and whole numbers. Names are sorted: equal values give equal bytes. */
+/**
+ * Writes maps, lists, strings, booleans and integers as JSON. Keys are sorted, so the output is
+ * deterministic.
+ */
 final class JsonFiles {
     private JsonFiles() {}
 
@@ -34,7 +37,7 @@ final class JsonFiles {
             case String text -> json.value(text);
             case Number number -> json.value(number.longValue());
             case Boolean flag -> json.value(flag);
-            default -> throw new IllegalArgumentException("not for JSON: " + value);
+            default -> throw new IllegalArgumentException("cannot encode as JSON: " + value);
         }
     }
 }

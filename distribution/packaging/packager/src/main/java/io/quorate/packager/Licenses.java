@@ -10,7 +10,10 @@ import java.util.TreeSet;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 
-/** The folder {@code licenses}: a list of all jars, the texts that they carry, and the vendor's. */
+/**
+ * Writes the {@code licenses} directory: a list of all jars, the license files inside them, and the
+ * vendor's license files.
+ */
 final class Licenses {
     private static final String LICENSE_ENTRY = "(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*";
 
@@ -26,7 +29,7 @@ final class Licenses {
                     prefix
                             + "part of "
                             + home.relativize(jar.getParent())
-                            + "; see the texts in this folder";
+                            + "; see the license files in this directory";
             lines.add(
                     known.stream()
                             .filter(line -> line.startsWith(prefix))
@@ -38,9 +41,9 @@ final class Licenses {
             Path target = directory.resolve(licenseFile.getFileName());
             if (Files.exists(target) || target.endsWith("README.md")) {
                 throw new PackagingException(
-                        "licenses has a "
+                        "licenses/"
                                 + licenseFile.getFileName()
-                                + " already; rename "
+                                + " already exists; rename "
                                 + licenseFile);
             }
             FileTrees.copy(licenseFile, target);

@@ -13,8 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The {@code .deb} and the {@code .rpm}. They have the same files and do the same when they are
- * installed; the resources beside this class say what. Each is written by its system's own tool.
+ * Builds the {@code .deb} and {@code .rpm} packages with {@code dpkg-deb} and {@code rpmbuild}.
+ * Both have the same files and installation behaviour, defined by the templates in this package's
+ * resources.
  */
 final class LinuxPackages {
     private static final String CONFIG_FILE = "/etc/etcd/etcd.conf";
@@ -89,7 +90,7 @@ final class LinuxPackages {
         Path configuration = FileTrees.resolveUnder(root, CONFIG_FILE);
         FileTrees.copy(staging.home().resolve("conf/etcd.conf"), configuration);
         FileTrees.normalize(root);
-        // It may come to hold passwords, and systemd reads it as root.
+        // The file may later contain passwords, and systemd reads it as root.
         FileTrees.setMode(configuration, 0600);
         return root;
     }
@@ -97,15 +98,18 @@ final class LinuxPackages {
     private static Map<String, String> templateVariables(Recipe recipe) {
         Map<String, String> variables = new HashMap<>();
         variables.put("name", recipe.name());
-        // Both systems sort 1.0~rc1 before 1.0, which is what 1.0-rc1 means.
+        // dpkg and rpm sort 1.0~rc1 before 1.0, which is the intended order of 1.0-rc1.
         variables.put("version", recipe.version().replace('-', '~'));
         variables.put("title", recipe.title());
-        variables.put("support", recipe.support().orElse("The makers of " + recipe.title()));
+        variables.put("support", recipe.support().orElse(recipe.title() + " maintainers"));
         variables.put("license", recipe.license());
         return variables;
     }
 
-    /** A resource in which {@code @word@} stands for a word, and {@code @file.sh@} for a script. */
+    /**
+     * Renders a template resource. {@code @name@} is replaced by a variable, and {@code @file.sh@}
+     * by the contents of that script.
+     */
     static String renderTemplate(String resource, Map<String, String> variables) {
         return PLACEHOLDER
                 .matcher(resource(resource))

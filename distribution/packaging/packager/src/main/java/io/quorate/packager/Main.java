@@ -10,18 +10,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
-/** {@code bin/quorate-pack}. */
+/** Entry point of {@code bin/quorate-pack}. */
 public final class Main {
     private static final String USAGE =
-            """
-            Usage: quorate-pack FILE [--into DIR] [--formats LIST]
+"""
+Usage: quorate-pack FILE [--into DIR] [--formats LIST]
 
-            Makes the distribution that FILE describes out of the installation that this command is in.
+Builds the distribution described by the recipe FILE, based on this installation.
 
-              --into DIR       where the results go (default dist)
-              --formats LIST   some of tarball,with-runtime,image,deb,rpm
-                               (default all that this machine has the tools for)
-            """;
+  --into DIR       output directory (default dist)
+  --formats LIST   comma-separated subset of tarball,with-runtime,image,deb,rpm
+                   (default: every format whose tools are installed)
+""";
     private static final List<Flag> FLAGS =
             List.of(
                     Flag.of("into", FlagType.STRING, "dist", ""),
@@ -30,7 +30,7 @@ public final class Main {
 
     private Main() {}
 
-    /** Ends with 0, with 1 when the distribution cannot be made, with 2 for a bad command line. */
+    /** Exits with 0 on success, 1 if the build fails, and 2 for an invalid command line. */
     public static void main(String[] arguments) {
         System.exit(run(List.of(arguments)));
     }
@@ -42,7 +42,9 @@ public final class Main {
                 System.out.print(USAGE);
                 return 0;
             }
-            if (flags.arguments().size() != 1) throw new UsageException("name one file");
+            if (flags.arguments().size() != 1) {
+                throw new UsageException("expected exactly one recipe file");
+            }
             Path base = Path.of(System.getProperty("quorate.home"));
             Recipe recipe =
                     Recipe.read(Path.of(flags.arguments().getFirst()), Sbom.read(base).version());

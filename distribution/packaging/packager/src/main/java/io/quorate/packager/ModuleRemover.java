@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Takes modules out of {@code lib}, with the libraries that only they need. Maven's graph says
- * which those are, since the descriptors of automatic modules name no needs.
+ * Removes modules from {@code lib}, together with the libraries that only they need. Dependencies
+ * come from Maven's graph in the SBOM, because automatic modules declare none.
  */
 final class ModuleRemover {
     private static final String ARTIFACT_PREFIX = "quorate-";
@@ -26,13 +26,15 @@ final class ModuleRemover {
     private ModuleRemover() {}
 
     /**
-     * @param names folders of our sources, such as {@code backends/xodus}
-     * @throws PackagingException for a module that is not there, or that a remaining one requires
+     * Removes modules and their exclusive dependencies.
+     *
+     * @param names source directories of modules, such as {@code backends/xodus}
+     * @throws PackagingException if a module is unknown or a remaining module requires it
      */
     static void remove(List<String> names, Sbom sbom, Path lib) throws IOException {
         if (names.isEmpty()) return;
         if (names.contains(SERVER_MODULE)) {
-            throw new PackagingException(SERVER_MODULE + " is the server itself; keep it");
+            throw new PackagingException(SERVER_MODULE + " is the server and cannot be removed");
         }
         Map<String, Path> jars = new HashMap<>();
         Map<String, String> refsByModule = new TreeMap<>();
@@ -79,7 +81,7 @@ final class ModuleRemover {
         if (!unsatisfied.isEmpty()) {
             throw new PackagingException(
                     String.join(", ", unsatisfied)
-                            + "; keep that module, or leave out those that require it too");
+                            + "; keep that module, or also remove the modules that require it");
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What can be made of a distribution, and the program that it takes beside GNU tar. */
+/** The output formats, each with the program that it requires in addition to GNU tar. */
 enum PackageFormat {
     TARBALL("gzip"),
     WITH_RUNTIME("gzip"),
@@ -22,9 +22,9 @@ enum PackageFormat {
     }
 
     /**
-     * The named formats, or for no names all that this machine can make.
+     * Returns the named formats or, if there are no names, all formats whose tools are installed.
      *
-     * @param log is told of each format that is left out
+     * @param log receives a message for each skipped format
      */
     static Set<PackageFormat> select(List<String> names, Consumer<String> log) {
         List<String> known = Arrays.stream(values()).map(PackageFormat::cliName).toList();
@@ -32,7 +32,7 @@ enum PackageFormat {
         for (String name : names.isEmpty() ? known : names) {
             if (!known.contains(name)) throw PackagingException.unknown("format", name, known);
             PackageFormat format = values()[known.indexOf(name)];
-            String message = "no " + name + " is made; install " + format.tool + " for it";
+            String message = "cannot build format " + name + "; install " + format.tool;
             if (ExternalTools.find(format.tool).isPresent()) selected.add(format);
             else if (names.isEmpty()) log.accept(message);
             else throw new PackagingException(message);

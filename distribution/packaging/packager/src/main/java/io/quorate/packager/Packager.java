@@ -17,9 +17,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Makes the formats of one distribution. They all come from one folder that grows: jars and
- * plugins, then the Java runtime, then the start-up caches. Results appear when all are made, each
- * atomically, and {@code SHA256SUMS} last: where it exists, the files that it lists are complete.
+ * Builds the output formats of a distribution from one staging directory, to which it adds jars and
+ * plugins, then the Java runtime, then the AOT caches.
+ *
+ * <p>Artifacts are published only after all are built, each atomically. {@code SHA256SUMS} is
+ * written last, so if it exists, the files that it lists are complete.
  */
 final class Packager {
     private static final String WORK_PREFIX = ".pack";
@@ -30,8 +32,10 @@ final class Packager {
     private final Consumer<String> log;
 
     /**
-     * @param base the installation of Quorate to begin with, which is only read
-     * @param log is told of progress, and of what had to be left out
+     * Creates a packager.
+     *
+     * @param base the Quorate installation to start from; not modified
+     * @param log receives progress messages and warnings
      */
     Packager(Path base, Recipe recipe, Consumer<String> log) {
         this.base = base;
@@ -53,7 +57,10 @@ final class Packager {
         }
     }
 
-    /** Deletes the work directories of killed runs. A live run holds the lock of its own. */
+    /**
+     * Deletes the work directories of killed runs. A running packager holds the lock in its own
+     * directory.
+     */
     private static void deleteAbandonedWork(Path outputDirectory) throws IOException {
         for (Path work : FileTrees.list(outputDirectory)) {
             if (!work.getFileName().toString().matches(Pattern.quote(WORK_PREFIX) + "[0-9]+")) {
@@ -95,7 +102,7 @@ final class Packager {
     private static Path tarball(StagingArea staging, String suffix) throws IOException {
         Path file = staging.artifacts().resolve(staging.releaseName() + suffix + ".tar.gz");
         FileTrees.normalize(staging.home());
-        // The S keeps the targets of symbolic links as they are.
+        // The S flag leaves the targets of symbolic links unchanged.
         String transform = "--transform=s,^\\.," + staging.releaseName() + ",S";
         ExternalTools.tar(file, staging.home(), "--use-compress-program=gzip -n", transform, ".");
         return file;
@@ -113,7 +120,7 @@ final class Packager {
             Path target = outputDirectory.resolve(artifact.getFileName());
             sums.append(FileTrees.sha256(artifact) + "  " + artifact.getFileName() + "\n");
             DurableFiles.publish(artifact, target);
-            log.accept("made " + target);
+            log.accept("wrote " + target);
         }
         DurableFiles.write(sumsFile, sums.toString().getBytes(StandardCharsets.UTF_8));
     }

@@ -4,7 +4,7 @@ import io.quorate.api.common.ClosestMatch;
 
 import java.util.Collection;
 
-/** A reason why a distribution cannot be made, in words for its maker. */
+/** Thrown when a distribution cannot be built. The message is intended for the user. */
 final class PackagingException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -12,14 +12,18 @@ final class PackagingException extends RuntimeException {
         super(message);
     }
 
-    /** A name that is none of those that there are. */
+    /**
+     * Returns an exception for an unknown name that lists the valid names and suggests the nearest
+     * one.
+     */
     static PackagingException unknown(String kind, String name, Collection<String> known) {
         String suggestion =
                 ClosestMatch.find(name, known)
                         .map(nearest -> "; did you mean \"" + nearest + "\"?")
                         .orElse(".");
         return new PackagingException(
-                "no %s \"%s\"%s There are: %s"
+                "unknown %s \"%s\"%s Valid values: %s"
+                        .formatted(kind, name, suggestion, String.join(", ", known))
                         .formatted(kind, name, suggestion, String.join(", ", known)));
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.packager;
 
 import io.quorate.cli.system.DistributionConfig;
 
+import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.events.AliasEvent;
@@ -25,13 +26,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The file that describes a distribution; {@code docs/extending/custom-distribution.md} has its
- * keys.
+ * The parsed YAML file that describes a distribution; {@code docs/extending/custom-distribution.md}
+ * documents its keys.
  *
- * @param directory where the file lies, from which its paths count
- * @param name of files, packages, the image and the folder in {@code /opt}
- * @param without modules that are left out, such as {@code backends/xodus}
- * @param plugins each as {@code etcd plugins install} takes it
+ * @param directory the directory of the file, against which relative paths are resolved
+ * @param name the name of the artifacts, packages, image and directory under {@code /opt}
+ * @param without the modules to remove, such as {@code backends/xodus}
+ * @param plugins the plugins to add, each an argument of {@code etcd plugins install}
  */
 record Recipe(
         Path directory,
@@ -58,25 +59,27 @@ record Recipe(
 
     private static final int MAX_DEPTH = 100;
 
-    /** Takes names and versions that dpkg, rpm and registries of images all take. */
+    /** Accepts only names and versions that are valid for dpkg, rpm and image registries. */
     Recipe {
         if (!name.matches("[a-z][a-z0-9]+(-[a-z0-9]+)*+")) {
-            throw new PackagingException("name is \"" + name + "\"; it must look like acme-store");
+            throw new PackagingException(
+                    "invalid name \"" + name + "\"; it must look like acme-store");
         }
         if (!version.matches("[0-9]\\p{Alnum}*([.-]\\p{Alnum}+)*+")) {
             throw new PackagingException(
-                    "version is \"" + version + "\"; it must look like 1.2.0 or 1.2.0-rc.1");
+                    "invalid version \"" + version + "\"; it must look like 1.2.0 or 1.2.0-rc.1");
         }
         for (Path licenseFile : licenseTexts) {
             if (!Files.isRegularFile(licenseFile)) {
-                throw new PackagingException(
-                        "license-texts names " + licenseFile + ", which is no file");
+                throw new PackagingException("license-texts: " + licenseFile + " is not a file");
             }
         }
     }
 
     /**
-     * @param baseVersion that of Quorate, for a file that names none
+     * Reads and validates a recipe.
+     *
+     * @param baseVersion Quorate's version, used if the recipe has none
      */
     static Recipe read(Path file, String baseVersion) throws IOException {
         Map<?, ?> yaml = asMap(file.toString(), load(file));
@@ -98,17 +101,17 @@ record Recipe(
                 defaults(asMap("defaults", yaml.get("defaults"))));
     }
 
-    /** What people call it. */
+    /** Returns the display name. */
     String title() {
         return product.orElse(name);
     }
 
-    /** Where the image and the packages have it. */
+    /** Returns the installation directory in the image and the packages. */
     String home() {
         return "/opt/" + name;
     }
 
-    /** What its programs read when they start. */
+    /** Returns the configuration that the distribution's programs read at start-up. */
     DistributionConfig distribution() {
         List<String> labels = new ArrayList<>();
         product.ifPresent(licenseFile -> labels.add("Product: " + licenseFile + " " + version));
@@ -116,9 +119,9 @@ record Recipe(
         return new DistributionConfig(labels, defaults);
     }
 
-    /** Every scalar stays a text, so that version 1.10 does not become 1.1. */
+    /** Loads all scalars as strings, so that version 1.10 does not become 1.1. */
     private static Object load(Path file) throws IOException {
-        if (!Files.isRegularFile(file)) throw new PackagingException(file + " is no file");
+        if (!Files.isRegularFile(file)) throw new PackagingException(file + " is not a file");
         LoadSettings settings =
                 LoadSettings.builder()
                         .setLabel(file.toString())
@@ -130,7 +133,8 @@ record Recipe(
             List<Object> documents = new ArrayList<>();
             new Load(settings).loadAllFromString(licenseFile).forEach(documents::add);
             if (documents.size() == 1) return documents.getFirst();
-            throw new PackagingException(file + " must be one YAML document, with a name at least");
+            throw new PackagingException(
+                    file + " must contain exactly one YAML document, with at least a name");
         } catch (YamlEngineException e) {
             throw new PackagingException(e.getMessage());
         }
@@ -148,7 +152,9 @@ record Recipe(
                 anchored.pop();
             } else if (event instanceof AliasEvent && anchored.contains(true)) {
                 throw new PackagingException(
-                        file + " has an alias inside an anchored list or map; write out its value");
+                        file
+                                + " has an alias inside an anchored list or map; replace the alias"
+                                + " with its value");
             }
             if (anchored.size() > MAX_DEPTH) {
                 throw new PackagingException(
@@ -168,19 +174,19 @@ record Recipe(
     private static List<DistributionConfig.Default> defaults(Map<?, ?> flags) {
         List<DistributionConfig.Default> defaults = new ArrayList<>();
         for (Object key : flags.keySet()) {
-            String flag = singleLine("the name of a default", key);
+            String flag = singleLine("a key in defaults", key);
             List<String> values = stringList(flags, flag);
-            // On a command line settings are repeated, and other lists have commas.
+            // On the command line, settings flags are repeated and other lists are comma-separated.
             if (!flag.endsWith("-setting")) values = List.of(String.join(",", values));
             for (String value : values) defaults.add(new DistributionConfig.Default(flag, value));
         }
         return defaults;
     }
 
-    private static Map<?, ?> asMap(String description, Object value) {
+    private static Map<?, ?> asMap(String description, @Nullable Object value) {
         if (value == null) return Map.of();
         if (value instanceof Map<?, ?> map) return map;
-        throw new PackagingException(description + " must have lines such as \"name: value\"");
+        throw new PackagingException(description + " must be a mapping of \"name: value\" entries");
     }
 
     private static Optional<String> licenseFile(Map<?, ?> yaml, String key) {
@@ -191,7 +197,7 @@ record Recipe(
         if (!(yaml.get(key) instanceof List<?> list)) {
             return licenseFile(yaml, key).stream().toList();
         }
-        return list.stream().map(value -> singleLine("each of " + key, value)).toList();
+        return list.stream().map(value -> singleLine("each entry of " + key, value)).toList();
     }
 
     private static String singleLine(String description, Object value) {

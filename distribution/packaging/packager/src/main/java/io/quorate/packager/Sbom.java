@@ -18,26 +18,26 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * A software bill of materials in CycloneDX's JSON. The first one is made by Maven; that of each
- * result is derived from it and from the files that are really there.
+ * A software bill of materials (SBOM) in CycloneDX JSON. Maven generates the base SBOM; the SBOM of
+ * each artifact is derived from it and from the files actually packaged.
  *
- * @param dependencies for the reference of a component, those of the components that it depends on
+ * @param dependencies the direct dependencies of each component, by {@code bom-ref}
  */
 record Sbom(
         SbomComponent product,
         List<SbomComponent> components,
         Map<String, List<String>> dependencies) {
-    /** Where an installation has its own. */
+    /** File name of the SBOM in an installation directory. */
     static final String FILE = "sbom.cdx.json";
 
-    @SuppressWarnings("unchecked") // the schema of CycloneDX fixes these types
+    @SuppressWarnings("unchecked") // the CycloneDX schema guarantees these types
     static Sbom read(Path home) throws IOException {
         if (!Files.exists(home.resolve(FILE))) {
             throw new PackagingException(
                     home
                             + " has no "
                             + FILE
-                            + "; use the command of a tarball, which `mvn package` makes");
+                            + "; run quorate-pack from a tarball built by `mvn package`");
         }
         var json = (Map<String, Object>) JsonReader.parse(Files.readString(home.resolve(FILE)));
         var metadata = (Map<String, Map<String, Object>>) json.get("metadata");
@@ -62,7 +62,10 @@ record Sbom(
         return dependencies.getOrDefault(ref, List.of());
     }
 
-    /** Components with all that they need, on paths through the allowed ones alone. */
+    /**
+     * Returns the given components and their transitive dependencies, following only allowed
+     * components.
+     */
     Set<String> transitiveClosure(Collection<String> roots, Predicate<String> allowed) {
         Set<String> reached = new HashSet<>();
         List<String> pending = new ArrayList<>(roots);
@@ -73,7 +76,7 @@ record Sbom(
         return reached;
     }
 
-    /** The bill of a product that has these jars and no others. */
+    /** Returns the SBOM of a product that consists of exactly these jars. */
     Sbom forJars(Recipe recipe, List<Path> jars) throws IOException {
         Map<String, SbomComponent> present = new TreeMap<>();
         for (Path jar : jars) {
@@ -93,7 +96,7 @@ record Sbom(
         return new Sbom(application, List.copyOf(present.values()), graph);
     }
 
-    /** This bill with more components that the product itself needs. */
+    /** Returns a copy with additional direct dependencies of the product. */
     Sbom with(List<SbomComponent> additional) {
         Map<String, List<String>> graph = new HashMap<>(dependencies);
         graph.put(

@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One part of a distribution, with the fields that CycloneDX gives it. */
+/** A CycloneDX component: one part of a distribution. */
 record SbomComponent(Map<String, Object> fields) {
-    /** A component that no registry knows. */
+    /** Creates a component without a package URL. */
     static SbomComponent named(String type, String name, String version) {
         return new SbomComponent(
                 Map.of(
@@ -22,7 +22,7 @@ record SbomComponent(Map<String, Object> fields) {
                         type + ":" + name + "@" + version));
     }
 
-    /** A library with the package URL that scanners look it up by. */
+    /** Creates a library component with the package URL that vulnerability scanners use. */
     static SbomComponent library(String name, String version, String purl) {
         return named("library", name, version).with("purl", purl).with("bom-ref", purl);
     }
@@ -53,7 +53,7 @@ record SbomComponent(Map<String, Object> fields) {
         return (String) fields.get("version");
     }
 
-    /** The name that Maven gives its file. */
+    /** Returns the jar's file name by Maven's convention. */
     String jarName() {
         return name() + "-" + version() + ".jar";
     }

@@ -5,12 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The places in the temporary folder where a distribution is put together. */
+/** The layout of the temporary directory in which a distribution is built. */
 record StagingArea(Recipe recipe, Path work) {
-    /** The commands that an installation puts on the path. */
+    /** The commands that the image and the packages put on the {@code PATH}. */
     static final List<String> COMMANDS = List.of("etcd", "etcdctl", "etcdutl");
 
-    /** The file system of the image. */
+    /** Returns the root filesystem of the image. */
     Path root() {
         return work.resolve("root");
     }
@@ -27,12 +27,12 @@ record StagingArea(Recipe recipe, Path work) {
         return work.resolve("results");
     }
 
-    /** Name and version, with which most names of results begin. */
+    /** Returns {@code NAME-VERSION}, the prefix of most artifact names. */
     String releaseName() {
         return recipe.name() + "-" + recipe.version();
     }
 
-    /** Puts symbolic links to the commands into a folder. */
+    /** Creates symbolic links to the commands in a directory. */
     void linkCommands(Path directory) throws IOException {
         Files.createDirectories(directory);
         for (String command : COMMANDS) {

@@ -11,7 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The first script of the {@code .deb}, with the real dpkg-query on a database of one package. */
+/**
+ * Runs the {@code preinst} script of the {@code .deb} with the real dpkg-query on a one-package
+ * database. Purging Debian's etcd-server later would delete the data directory.
+ */
 class PreinstIT {
     @TempDir Path database;
 
@@ -24,7 +27,7 @@ class PreinstIT {
     })
     void installFailsWhileEtcdServerAwaitsPurge(
             String action, String name, String status, int expectedExitCode) throws Exception {
-        assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-query")), "no dpkg");
+        assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-query")), "dpkg is not installed");
         Files.writeString(
                 database.resolve("status"),
                 "Package: %s\nStatus: %s\nVersion: 1\nArchitecture: all\n".formatted(name, status));

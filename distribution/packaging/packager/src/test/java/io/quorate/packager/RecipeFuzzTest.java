@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Fuzz targets for the packager's recipe and the {@code distribution.conf} made from it. */
+/** Fuzz targets for the recipe and the {@code distribution.conf} generated from it. */
 class RecipeFuzzTest {
     private final Path directory = FuzzInputs.scratchDirectory();
 

@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The file that describes a distribution. */
+/** Tests recipe parsing and validation. */
 class RecipeTest {
     @TempDir Path directory;
 
@@ -59,8 +59,8 @@ class RecipeTest {
                 "{name: acme, version: v1} | it must look like 1.2.0",
                 "{name: acme, licence: MIT} | did you mean \"license\"?",
                 "{name: acme, product: \"a\\nb\"} | product must be one line",
-                "{name: acme, defaults: [a]} | defaults must have lines",
-                "{name: acme, license-texts: [EULA]} | EULA, which is no file",
+                "{name: acme, defaults: [a]} | defaults must be a mapping",
+                "{name: acme, license-texts: [EULA]} | EULA is not a file",
                 "{name: acme, name: other} | duplicate key"
             })
     void invalidRecipeIsRejected(String yaml, String expected) {

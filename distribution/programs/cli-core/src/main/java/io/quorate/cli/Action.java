@@ -2,13 +2,13 @@ package io.quorate.cli;
 
 import io.quorate.cli.terminal.ExitException;
 
-/** What a command does. */
+/** The implementation of a command. */
 @FunctionalInterface
 public interface Action {
     /**
-     * Runs the command; returning means exit code 0.
+     * Runs the command. A normal return means exit code 0.
      *
-     * @throws ExitException to end with another exit code
+     * @throws ExitException to exit with another code
      */
     void run(Invocation invocation);
 }

@@ -1,18 +1,17 @@
 package io.quorate.cli;
 
 /**
- * Where etcd's tools differ from each other.
+ * The details in which the output of etcd's tools differs.
  *
- * @param helpIncludesDescription whether the help of a command begins with what it does
- * @param repeatsErrorAfterUsage whether a mistake in the command line is told once more after the
- *     usage
- * @param showsHelpFlag whether the tool's own help lists its help flag
+ * @param helpIncludesDescription whether a command's help starts with its description
+ * @param repeatsErrorAfterUsage whether a usage error is printed again after the usage text
+ * @param showsHelpFlag whether the root command's help lists {@code --help}
  */
 public record CliDialect(
         boolean helpIncludesDescription, boolean repeatsErrorAfterUsage, boolean showsHelpFlag) {
-    /** etcdctl's. */
+    /** The conventions of etcdctl. */
     public static final CliDialect ETCDCTL = new CliDialect(true, false, false);
 
-    /** etcdutl's. */
+    /** The conventions of etcdutl. */
     public static final CliDialect ETCDUTL = new CliDialect(false, true, true);
 }

@@ -8,18 +8,19 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * A command of a tool, with its flags and the commands below it.
+ * An immutable node in a command tree, modelled on cobra's {@code Command}.
  *
- * @param use its name, a space, and how it is called, for the help
- * @param summary one line for the list of commands
- * @param description what its own help says; {@code summary} stands in for an empty one
- * @param example lines for the help, or an empty text
- * @param group the heading its parent lists it under, or an empty text
- * @param flags its own flags
- * @param persistentFlags flags that it shares with all commands below it
- * @param children the commands below it, in the order they were declared
- * @param choices what the shell completes as its first argument; then no other is accepted
- * @param action what it does; a command without one prints its help
+ * @param use the command's name, optionally followed by a space and a synopsis of its arguments
+ * @param summary the one-line summary in the parent's command list
+ * @param description the long help text; if empty, the summary is used
+ * @param example usage examples for the help, or empty
+ * @param group the heading under which the parent lists it, or empty
+ * @param flags the flags of this command only
+ * @param persistentFlags the flags that all subcommands inherit
+ * @param children the subcommands, in declaration order
+ * @param choices if not empty, the only valid values of its single argument, also offered by shell
+ *     completion
+ * @param action the implementation; a command without one prints its help
  */
 public record Command(
         String use,
@@ -33,7 +34,7 @@ public record Command(
         List<String> choices,
         Optional<Action> action) {
 
-    /** A command that does something. */
+    /** Creates a runnable command without subcommands. */
     public static Command leaf(String use, String summary, Action action, Flag... flags) {
         return new Command(
                 use,
@@ -48,7 +49,7 @@ public record Command(
                 Optional.of(action));
     }
 
-    /** A command that only holds others. */
+    /** Creates a command that only groups subcommands. */
     public static Command parent(
             String use, String summary, String description, Command... children) {
         return new Command(
@@ -64,7 +65,7 @@ public record Command(
                 Optional.empty());
     }
 
-    /** The same command under a heading. */
+    /** Returns a copy that is listed under the given heading. */
     public Command withGroup(String value) {
         return new Command(
                 use,
@@ -79,7 +80,7 @@ public record Command(
                 action);
     }
 
-    /** The same command with a longer help text. */
+    /** Returns a copy with a long help text. */
     public Command withDescription(String value) {
         return new Command(
                 use,
@@ -94,7 +95,7 @@ public record Command(
                 action);
     }
 
-    /** The same command with examples. */
+    /** Returns a copy with usage examples. */
     public Command withExample(String value) {
         return new Command(
                 use,
@@ -109,7 +110,7 @@ public record Command(
                 action);
     }
 
-    /** The same command with flags that the commands below it have too. */
+    /** Returns a copy with flags that its subcommands inherit. */
     public Command withPersistentFlags(Flag... values) {
         return new Command(
                 use,
@@ -124,7 +125,7 @@ public record Command(
                 action);
     }
 
-    /** The same command with the only values that its one argument may have. */
+    /** Returns a copy that takes exactly one argument, which must be one of these values. */
     public Command withChoices(String... values) {
         return new Command(
                 use,
@@ -139,7 +140,7 @@ public record Command(
                 action);
     }
 
-    /** The same tree with each action put into another. */
+    /** Returns a copy of the tree with {@code mapper} applied to every action. */
     public Command mapActions(UnaryOperator<Action> mapper) {
         return new Command(
                 use,
@@ -186,7 +187,7 @@ public record Command(
                 action);
     }
 
-    /** The first word of {@link #use}. */
+    /** Returns the command's name, the first word of {@link #use}. */
     public String name() {
         int space = use.indexOf(' ');
         return space < 0 ? use : use.substring(0, space);
@@ -196,7 +197,7 @@ public record Command(
         return action.isPresent();
     }
 
-    /** Its own flags, and the switch for its help. */
+    /** Returns the flags that this command declares, plus {@code --help}. */
     List<Flag> localFlags() {
         List<Flag> local = new ArrayList<>(flags);
         local.addAll(persistentFlags);
@@ -208,7 +209,7 @@ public record Command(
 
     static final String HELP = "help";
 
-    /** The child of this name, or the only one whose name begins so (CT-15). */
+    /** Returns the subcommand with this name, or the only one whose name starts with it. */
     Optional<Command> child(String name) {
         List<Command> prefixMatches = new ArrayList<>();
         for (Command child : children) {

@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The commands from the tool itself down to the chosen one.
+ * The path from the root command to a selected subcommand.
  *
- * @param commands the tool first; at least one
+ * @param commands the root first; never empty
  */
 record CommandPath(List<Command> commands) {
 
@@ -33,12 +33,12 @@ record CommandPath(List<Command> commands) {
         return new CommandPath(extended);
     }
 
-    /** {@code etcdctl member list}. */
+    /** Returns the command names separated by spaces, such as {@code etcdctl member list}. */
     String fullName() {
         return commands.stream().map(Command::name).collect(Collectors.joining(" "));
     }
 
-    /** The flags that the commands above give to the last one. */
+    /** Returns the flags that the last command inherits from its ancestors. */
     List<Flag> inheritedFlags() {
         List<Flag> inherited = new ArrayList<>();
         for (Command command : commands.subList(0, commands.size() - 1)) {
@@ -51,7 +51,7 @@ record CommandPath(List<Command> commands) {
         return inherited;
     }
 
-    /** All flags that the last command takes. */
+    /** Returns all flags that the last command accepts. */
     List<Flag> flags() {
         List<Flag> combined = new ArrayList<>(last().localFlags());
         combined.addAll(inheritedFlags());
@@ -59,8 +59,8 @@ record CommandPath(List<Command> commands) {
     }
 
     /**
-     * The flags that are known while commands are looked for. The switch for help belongs to a
-     * command only once it is chosen, unless it declares one itself.
+     * Returns the flags that are recognized while subcommands are resolved. As in cobra, {@code
+     * --help} is added only after a command is selected, unless the command declares it.
      */
     private FlagSet lookupFlags() {
         List<Flag> known = new ArrayList<>(last().flags());
@@ -69,10 +69,10 @@ record CommandPath(List<Command> commands) {
         return new FlagSet(known);
     }
 
-    /** A chosen command and the words left for it. */
+    /** A resolved command and its remaining arguments. */
     record Match(CommandPath path, List<String> args) {}
 
-    /** Follows the words down the tree as far as they name commands. */
+    /** Descends the command tree for as long as the arguments name subcommands. */
     Match resolve(List<String> args) {
         FlagSet known = lookupFlags();
         Optional<String> next = known.positionalArgs(args).stream().findFirst();
@@ -81,7 +81,7 @@ record CommandPath(List<Command> commands) {
         return append(child.get()).resolve(known.removeFirstPositional(args, next.get()));
     }
 
-    /** The first word that should have been a command of the tool, and is none. */
+    /** Returns the first positional argument if it should have named a subcommand of the root. */
     Optional<String> unknownCommand(List<String> args) {
         if (!isRoot() || root().children().isEmpty()) return Optional.empty();
         return lookupFlags().positionalArgs(args).stream().findFirst();

@@ -4,13 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What a mistyped command may have meant. */
+/** Suggests commands for a mistyped name. */
 final class CommandSuggestions {
     private static final int MAX_DISTANCE = 2;
 
     private CommandSuggestions() {}
 
-    /** The names that begin so or differ in two letters at most, in the order of the commands. */
+    /**
+     * Returns the names that start with the input or are within edit distance 2 of it, in
+     * declaration order.
+     */
     static List<String> of(String input, List<Command> commands) {
         String normalized = input.toLowerCase(Locale.ROOT);
         List<String> suggestions = new ArrayList<>();
@@ -23,7 +26,7 @@ final class CommandSuggestions {
         return suggestions;
     }
 
-    /** Levenshtein's edit distance. */
+    /** Returns the Levenshtein distance. */
     static int distance(String from, String to) {
         int[] previous = new int[to.length() + 1];
         for (int j = 0; j <= to.length(); j++) previous[j] = j;

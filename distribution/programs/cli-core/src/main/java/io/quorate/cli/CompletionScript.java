@@ -6,23 +6,25 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** The scripts by which shells complete a tool's command lines: they ask the tool itself. */
+/** Provides shell completion scripts, which call the tool to obtain candidates. */
 public final class CompletionScript {
     private CompletionScript() {}
 
     /**
-     * The script as a byte string.
+     * Returns the script as a byte string.
      *
      * @param shell {@code bash}, {@code zsh}, {@code fish} or {@code powershell}
-     * @param tool the tool's name
+     * @param tool the name of the tool
      */
     public static String of(String shell, String tool) {
         try (InputStream script =
                 CompletionScript.class.getResourceAsStream("completion." + shell)) {
-            if (script == null) throw new IllegalArgumentException("no script for " + shell);
+            if (script == null) {
+                throw new IllegalArgumentException("no completion script for shell " + shell);
+            }
             return ByteStrings.of(script.readAllBytes()).replace("@TOOL@", tool);
         } catch (IOException e) {
-            throw new UncheckedIOException("the tool's own jar cannot be read", e);
+            throw new UncheckedIOException("cannot read the completion script from the jar", e);
         }
     }
 }

@@ -11,17 +11,17 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 
-/** Flags of a tool from its variables (CT-03). */
+/** Applies environment variables to a command's inherited flags, as etcdctl does. */
 public final class EnvironmentFlags {
     private EnvironmentFlags() {}
 
     /**
-     * The command's values with those of the variables for the flags it inherits. A value that is
-     * not of its flag's type is passed over; a variable that names no flag is warned of.
+     * Returns the command's flag values, with inherited flags filled in from the environment.
+     * Invalid values are ignored, and variables that match no flag are logged as warnings.
      *
-     * @param prefix of the tool's variables, such as {@code ETCDCTL}
-     * @param otherVariables variables that are read elsewhere
-     * @throws ExitException with code 1 where a flag and its variable are both set
+     * @param prefix the variable prefix, such as {@code ETCDCTL}
+     * @param otherVariables variables that are read elsewhere and must not cause a warning
+     * @throws ExitException with code 1 if a flag and its variable are both set
      */
     public static FlagValues apply(
             Invocation invocation, String prefix, Set<String> otherVariables) {
@@ -58,7 +58,7 @@ public final class EnvironmentFlags {
     }
 
     private static void log(Invocation invocation, String level, String message, String variable) {
-        LogLine line = new LogLine(level, Instant.now(), "", "cli/Environment.java", message);
+        LogLine line = new LogLine(level, Instant.now(), "", "cli/EnvironmentFlags.java", message);
         invocation.terminal().printlnErr(line.with("environment-variable", variable).toString());
     }
 }

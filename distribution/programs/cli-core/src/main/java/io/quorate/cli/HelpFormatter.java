@@ -6,22 +6,22 @@ import io.quorate.cli.flag.Flag;
 import java.util.Comparator;
 import java.util.List;
 
-/** Help and usage texts in cobra's layout (CT-16, CT-62). */
+/** Formats help and usage texts in cobra's layout. */
 final class HelpFormatter {
     private static final int MIN_NAME_WIDTH = 11;
 
     private final List<String> groups;
 
     /**
-     * Help for one tool.
+     * Creates a formatter.
      *
-     * @param groups the headings of its commands, in their order
+     * @param groups the headings of the root's subcommands, in display order
      */
     HelpFormatter(List<String> groups) {
         this.groups = groups;
     }
 
-    /** The description, and how the command is called. */
+    /** Returns the command's description followed by its usage. */
     String help(CommandPath path) {
         Command command = path.last();
         String text =
@@ -30,7 +30,7 @@ final class HelpFormatter {
         return (text.isEmpty() ? "" : text + "\n\n") + usage(path);
     }
 
-    /** How the command is called, what is below it, its flags. */
+    /** Returns the command's synopsis, examples, subcommands and flags. */
     String usage(CommandPath path) {
         Command command = path.last();
         StringBuilder out = new StringBuilder("Usage:");
@@ -58,7 +58,7 @@ final class HelpFormatter {
                         : new CommandPath(path.commands().subList(0, path.commands().size() - 1))
                                         .fullName()
                                 + " ";
-        // A command that takes one of a few words says so itself.
+        // A command with fixed choices shows only those in its synopsis.
         String flags = path.last().choices().isEmpty() ? " [flags]" : "";
         return parents + path.last().use() + flags;
     }
@@ -95,7 +95,7 @@ final class HelpFormatter {
         if (!text.isEmpty()) out.append(heading).append(text.stripTrailing());
     }
 
-    /** One line for each flag, in the order of their names. */
+    /** Returns one line per flag, sorted by name. */
     static String flagUsages(List<Flag> flags) {
         List<Flag> sorted = flags.stream().sorted(Comparator.comparing(Flag::name)).toList();
         int width = sorted.stream().mapToInt(flag -> flagSynopsis(flag).length()).max().orElse(0);
@@ -120,7 +120,10 @@ final class HelpFormatter {
         return placeholder.isEmpty() ? names : names + " " + placeholder;
     }
 
-    /** A word in backquotes in the usage stands for the value. */
+    /**
+     * Returns the value placeholder. As in pflag, a back-quoted word in the usage text overrides
+     * the type name.
+     */
     private static String placeholder(Flag flag) {
         int from = flag.usage().indexOf('`');
         int to = flag.usage().indexOf('`', from + 1);

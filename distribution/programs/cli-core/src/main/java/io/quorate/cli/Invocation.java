@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A command on its way: what the user typed and set, and the terminal to answer on.
+ * The context in which a command runs.
  *
- * @param command the chosen command
- * @param flags its flags' values
- * @param inheritedFlags the flags among them that commands above it declare
- * @param arguments what is no flag, byte strings
- * @param commandLine all that was typed after the tool's name, byte strings
- * @param environment the process's variables
- * @param terminal where it reads and writes
+ * @param command the selected command
+ * @param flags its flag values
+ * @param inheritedFlags the flags that its ancestors declare
+ * @param arguments the positional arguments, as byte strings
+ * @param commandLine all arguments after the program name, as byte strings
+ * @param environment the environment variables
+ * @param terminal the standard streams
  */
 public record Invocation(
         Command command,

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A command line tool: finds the command, reads its flags, runs it, and turns what goes wrong into
- * messages and exit codes, all as cobra does for etcd's tools.
+ * Runs a command tree as cobra does for etcd's tools: resolves the command, parses its flags, runs
+ * it, and converts failures to messages and exit codes.
  */
 public final class Program {
     private final Command root;
@@ -31,11 +31,12 @@ public final class Program {
     private final Map<String, String> environment;
 
     /**
-     * A tool.
+     * Creates a program with etcdctl's conventions.
      *
-     * @param root the tool itself with all its commands; {@code help} is added here
-     * @param groups the headings of its commands, in order; the last one also holds {@code help}
-     * @param helpFooter a last line of all help texts, or an empty text
+     * @param root the root command; a {@code help} subcommand is added
+     * @param groups the headings of its subcommands, in order; {@code help} is listed under the
+     *     last one
+     * @param helpFooter a line printed after every help text, or empty
      */
     public Program(
             Command root,
@@ -46,7 +47,7 @@ public final class Program {
         this(root, groups, helpFooter, CliDialect.ETCDCTL, terminal, environment);
     }
 
-    /** A tool with manners. */
+    /** Creates a program with the given output conventions. */
     public Program(
             Command root,
             List<String> groups,
@@ -79,7 +80,7 @@ public final class Program {
     /**
      * Runs one command line.
      *
-     * @param args what was typed after the tool's name, byte strings
+     * @param args the arguments after the program name, as byte strings
      * @return the exit code
      */
     public int run(List<String> args) {
@@ -101,11 +102,11 @@ public final class Program {
     }
 
     /**
-     * Runs a line of another command's input, as transactions have them. Of a mistaken line only
-     * the usage is printed.
+     * Runs a command line that another command has read from its input, such as a request in {@code
+     * txn}. On a usage error, only the usage text is printed.
      *
-     * @return whether a command was run
-     * @throws ExitException that the command threw
+     * @return whether a command ran
+     * @throws ExitException if the command threw it
      */
     public boolean runNested(List<String> args) {
         CommandPath.Match match = new CommandPath(List.of(root)).resolve(args);
@@ -222,14 +223,15 @@ public final class Program {
         }
     }
 
-    /** The help's lines for flags, as {@code etcdctl options} prints them. */
+    /** Formats the help lines of flags, as {@code etcdctl options} prints them. */
     public static String flagUsages(List<Flag> flags) {
         return HelpFormatter.flagUsages(flags);
     }
 
     /**
-     * What was typed, as byte strings. The JVM decodes arguments by the locale, which loses bytes;
-     * Linux keeps them in {@code /proc}.
+     * Returns the program's arguments as byte strings. The JVM decodes arguments with the locale's
+     * charset, which can lose bytes, so they are read from {@code /proc/self/cmdline} where
+     * possible.
      *
      * @param decoded the arguments of {@code main}
      */
@@ -237,7 +239,7 @@ public final class Program {
         try {
             String cmdline = ByteStrings.of(Files.readAllBytes(Path.of("/proc/self/cmdline")));
             List<String> entries = Arrays.asList(cmdline.split("\0", -1));
-            // A zero byte ends each word, so the list has an empty one behind the last.
+            // Each argument ends with a NUL byte, so the last element is empty.
             int end = entries.size() - 1;
             if (end >= decoded.length) return entries.subList(end - decoded.length, end);
         } catch (IOException procUnavailable) {

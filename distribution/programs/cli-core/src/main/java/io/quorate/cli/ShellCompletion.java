@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Answers the shells' completion scripts: {@code etcdctl __complete WORD…} prints what may stand in
- * place of the last word, one a line with a tab and a description, and a line with a colon and what
- * the shell shall do (cobra's protocol; CT-60).
+ * Implements cobra's shell completion protocol. {@code etcdctl __complete ARG...} prints the
+ * candidates for the last argument, one per line with a tab and a description, followed by a colon
+ * and a directive for the shell.
  */
 final class ShellCompletion {
     private static final String COMPLETE_COMMAND = "__complete";
     private static final String COMPLETE_NO_DESC_COMMAND = "__completeNoDesc";
 
-    /** The shell may complete file names too. */
+    /** The shell may also complete file names. */
     private static final int DIRECTIVE_DEFAULT = 0;
 
     private static final int DIRECTIVE_NO_FILE_COMPLETION = 4;
@@ -41,7 +41,7 @@ final class ShellCompletion {
 
     private record Result(List<String> candidates, int directive) {}
 
-    /** Refused requests; the shell goes on without candidates. */
+    /** Thrown for a command line that cannot be completed. The shell then gets no candidates. */
     private static final class CompletionException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -111,7 +111,7 @@ final class ShellCompletion {
         }
     }
 
-    /** The values for a flag that stands before or in the typed word, if one does. */
+    /** Returns the candidate values if the partial argument is the value of a flag. */
     private static Optional<Result> completeFlagValue(
             CommandPath path, FlagSet flagSet, List<String> args, String partial)
             throws CompletionException {
@@ -136,7 +136,7 @@ final class ShellCompletion {
                                                 + "'"));
         if (!inlineValue && flag.type() == FlagType.BOOL) return Optional.empty();
         parse(flagSet, inlineValue ? args : args.subList(0, args.size() - 1));
-        // Every choice is offered: the shell's script drops those that do not begin so.
+        // Offer every choice; the shell script filters by prefix.
         return Optional.of(new Result(flag.choices(), DIRECTIVE_DEFAULT));
     }
 

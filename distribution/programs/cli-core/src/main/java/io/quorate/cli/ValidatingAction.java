@@ -3,12 +3,15 @@ package io.quorate.cli;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.flag.UsageException;
 
-/** An action that looks at what was typed before it runs; its refusal comes with the usage. */
+/**
+ * An action that validates its command line before it runs. A validation error is printed with the
+ * usage text.
+ */
 public interface ValidatingAction extends Action {
     /**
-     * Looks at the flags and the arguments.
+     * Validates the flags and positional arguments.
      *
-     * @throws UsageException for a line that does not fit the command
+     * @throws UsageException if they are invalid for the command
      */
     void validate(FlagValues flags) throws UsageException;
 }

@@ -15,14 +15,14 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.TimeUnit;
 
-/** The bash script in a real bash, with a tool that answers as ours does. */
+/** Runs the bash completion script in a real bash against a fake tool. */
 final class CompletionScriptIT {
     @TempDir Path directory;
 
     @Test
     @Tag("CT-60")
     void bashOffersCandidatesFromTool() throws IOException, InterruptedException {
-        Assumptions.assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "no bash here");
+        Assumptions.assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
         Path tool = directory.resolve("tool");
         Files.writeString(
                 tool,

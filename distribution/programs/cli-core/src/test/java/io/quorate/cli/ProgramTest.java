@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A small tool with the habits of etcd's; the expected texts have cobra's layout. */
+/** Tests a small sample tool. The expected output has cobra's layout. */
 final class ProgramTest {
     private static final String HELP_FOOTER = "That was all.";
 
@@ -258,7 +258,7 @@ final class ProgramTest {
         assertEquals(0, run(environment, "put", "k"));
         FlagValues flags = EnvironmentFlags.apply(invocations.getLast(), "TOOL", Set.of());
         assertTrue(flags.getBoolean("hex"));
-        assertEquals("5s", flags.getString("timeout"), "a bad value is passed over");
+        assertEquals("5s", flags.getString("timeout"), "an invalid value is ignored");
         assertTrue(
                 err().endsWith(
                                 "\"msg\":\"unrecognized environment variable\","

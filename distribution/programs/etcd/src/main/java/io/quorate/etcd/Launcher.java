@@ -37,13 +37,16 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** Everything between {@code main} and a running server. */
+/** Dispatches the subcommands of {@code etcd}, builds the configuration and runs the server. */
 public final class Launcher {
     private static final int EXIT_OK = 0;
     private static final int EXIT_FAILURE = 1;
     private static final int EXIT_USAGE = 2;
 
-    /** A registry is a member that serves one at its root, beside other members of the machine. */
+    /**
+     * {@code etcd discovery start} runs a member that serves the discovery registry at {@code /},
+     * on ports that do not clash with other members on the host.
+     */
     private static final List<String> REGISTRY_COMMAND = List.of("discovery", "start");
 
     private static final Map<String, String> REGISTRY_DEFAULTS =
@@ -75,9 +78,9 @@ public final class Launcher {
     }
 
     /**
-     * Runs until the server ends.
+     * Runs a command. For a server, blocks until it terminates.
      *
-     * @return the exit code (EX-01)
+     * @return the exit code
      */
     public int run(List<String> arguments) {
         if (arguments.size() > 1 && arguments.subList(0, 2).equals(REGISTRY_COMMAND)) {
@@ -106,7 +109,9 @@ public final class Launcher {
     }
 
     /**
-     * @param defaults of flags, where they are not those of the table
+     * Runs a member.
+     *
+     * @param defaults flag defaults that override those of {@link ServerFlags}
      */
     private int runMember(List<String> arguments, Map<String, String> defaults) {
         Arguments parsed;
@@ -141,7 +146,7 @@ public final class Launcher {
         }
     }
 
-    /** The configuration, or empty when it is refused, which has then been logged. */
+    /** Builds the configuration. Logs the error and returns empty if it is invalid. */
     public Optional<ServerConfig> configure(List<String> arguments, Arguments parsed) {
         try {
             ServerConfig config =
@@ -195,7 +200,7 @@ public final class Launcher {
         try {
             server = EtcdServer.start(config);
         } catch (StartException | StorageException e) {
-            // The operator reads the message; where it came from is for those who look for a fault.
+            // Operators need only the message; the stack trace is logged at debug level.
             Object error = log.enabled(Log.Level.DEBUG) ? e : e.getMessage();
             log.fatal("failed to start", "error", error);
             return EXIT_FAILURE;
@@ -212,26 +217,30 @@ public final class Launcher {
         } catch (CancellationException | CompletionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             try {
-                log.fatal("the member failed", "error", cause);
+                log.fatal("server terminated with a fatal error", "error", cause);
             } finally {
-                // Whatever is broken must not be asked to close in order.
+                // Skip the shutdown hooks: a failed server cannot be trusted to stop gracefully.
                 Runtime.getRuntime().halt(EXIT_FAILURE);
             }
             return EXIT_FAILURE;
         }
     }
 
-    /** The JVM runs this when a signal comes, of which the process then dies (EX-14). */
+    /**
+     * Shutdown hook: stops the server gracefully, then terminates the process with the signal that
+     * it received.
+     */
     private void stop(EtcdServer server) {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();
-        // The kernel ignores signals that process 1 would die of, and so tools expect 0 (EX-14).
+        // PID 1 cannot be killed by a signal's default action, so container tools expect exit code
+        // 0.
         if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(EXIT_OK);
         SignalExit.reraise();
     }
 
-    /** Names flags that were left at their default, the usual reason for these failures (EX-04). */
+    /** Logs which flags were left at their default, the usual cause of bootstrap failures. */
     private void logBootstrapHints(ServerConfig config, RuntimeException failure) {
         String message = String.valueOf(failure.getMessage());
         boolean isMembershipError =
@@ -250,7 +259,7 @@ public final class Launcher {
         }
     }
 
-    /** Tells systemd that the member has joined and serves (PK-11). */
+    /** Notifies systemd that the member has joined its cluster and is serving requests. */
     private void notifySystemd() {
         log.info("notifying init daemon");
         String socket = environment.getOrDefault("NOTIFY_SOCKET", "");

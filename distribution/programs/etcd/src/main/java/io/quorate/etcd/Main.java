@@ -9,15 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code bin/etcd}. */
+/** The main class of {@code bin/etcd}. */
 public final class Main {
     private Main() {}
 
-    /** Ends the process with etcd's exit codes (EX-01, EX-14). */
+    /** Runs the command and exits with the same status codes as etcd. */
     public static void main(String[] arguments) {
         NetworkDefaults.apply();
         JulConfig.install();
-        // Flags are read and storage opens meanwhile; other commands have a word before the flags.
+        // Load classes while flags are parsed and storage opens. Subcommands do not start with a
+        // dash.
         if (arguments.length == 0 || arguments[0].startsWith("-")) EtcdServer.preload();
         Launcher launcher =
                 new Launcher(

@@ -9,11 +9,11 @@ import java.io.UncheckedIOException;
 import java.util.Locale;
 import java.util.Properties;
 
-/** What {@code etcd --version} prints (PK-04): four lines that tools take apart at the colon. */
+/** The output of {@code etcd --version}: four lines that external tools split at the colon. */
 final class VersionText {
     private VersionText() {}
 
-    /** The four lines, then those by which a product names itself. */
+    /** Returns etcd's four lines, followed by the product labels of a custom distribution. */
     static String of(DistributionConfig distribution) {
         StringBuilder text = new StringBuilder(etcdLines());
         for (String label : distribution.labels()) text.append(label).append('\n');
@@ -35,7 +35,7 @@ final class VersionText {
                         architecture());
     }
 
-    /** The commit that was built, {@code unknown} for a build that was not told. */
+    /** Returns the Git commit of this build, or {@code unknown} if it was not recorded. */
     static String gitSha() {
         Properties build = new Properties();
         try (InputStream input = VersionText.class.getResourceAsStream("build.properties")) {

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a distribution has decided, and what its user decides over that. */
+/** Tests the precedence of user configuration over distribution defaults. */
 class DistributionDefaultsTest {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private final CapturedLog log = new CapturedLog();
@@ -80,7 +80,7 @@ class DistributionDefaultsTest {
     @CsvSource({
         "--storage-stat=rocks, not defined: -storage-stat",
         "--snapshot-count=many, invalid value",
-        "--config-file=a, can have no default",
+        "--config-file=a, cannot have a default",
         "storage-state: rocks, write --flag=value"
     })
     void invalidDefaultFailsTheCommand(String line, String expectedMessage) throws IOException {

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The real process: its own JVM, on the module path of this test. */
+/** Runs the launcher in a separate JVM, on the module path of this test. */
 @Timeout(180)
 class LauncherProcessIT {
     @TempDir Path directory;
@@ -44,7 +44,10 @@ class LauncherProcessIT {
         return builder.start();
     }
 
-    /** Reads on to the next line with this text; false when the process ends without one. */
+    /**
+     * Reads standard error up to the first line that contains {@code text}. Returns false if the
+     * process exits first.
+     */
     private static boolean awaitLogLine(Process process, String text) throws IOException {
         BufferedReader lines = process.errorReader();
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {

@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a command line leads to, up to the point where a server would start. */
+/** Tests the handling of command lines up to the point where the server would start. */
 class LauncherTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -114,13 +114,12 @@ class LauncherTest {
                         + " greater than max version (TLS1.2)",
                 "--tls-min-version TLS1.3 --cipher-suites TLS_AES_128_GCM_SHA256 | cipher suites"
                         + " cannot be configured when only TLS1.3 is enabled",
-                "--transport-setting http2.idle-timeout=9s | --transport-setting is about the"
+                "--transport-setting http2.idle-timeout=9s | --transport-setting refers to the"
                         + " transport \\\"http2\\\", but --transport is \\\"tcp\\\"",
-                "--discovery-setting acme.region=eu | --discovery-setting is about the discovery"
+                "--discovery-setting acme.region=eu | --discovery-setting refers to the discovery"
                         + " \\\"acme\\\", but --discovery-plugin is \\\"static\\\"",
                 "--discovery-plugin acme --initial-cluster a=http://b:1 | --initial-cluster and"
-                        + " --discovery-plugin=acme are two ways to find the members of a new cluster;"
-                        + " choose one",
+                        + " --discovery-plugin=acme select different discovery methods; choose one",
                 "--tls-min-version TLS1.0 | unexpected TLS version \\\"TLS1.0\\\" (must be one of:"
                         + " TLS1.2, TLS1.3)",
                 "--config-file /nonexistent | open /nonexistent: no such file or directory",
@@ -131,13 +130,13 @@ class LauncherTest {
                         + " options: cannot read /nonexistent",
                 "--feature-gates PriorityRequest=true | feature gate PriorityRequest is not"
                         + " supported by this release yet; remove it or keep its default (false)",
-                "--audit-log-calls some | --audit-log-calls is \\\"some\\\"; it must be writes or"
+                "--audit-log-calls some | invalid --audit-log-calls \\\"some\\\"; must be writes or"
                         + " all",
-                "--audit-setting acme.a=b | --audit-setting is about the audit plugin \\\"acme\\\","
-                        + " but --audit-plugin is \\\"\\\"",
-                "--limits all | --limits: invalid limit \\\"all\\\": a limit is written like"
-                        + " user:alice calls=100 bytes=4MiB open=10, or with role:NAME, prefix:KEYS or"
-                        + " all in front",
+                "--audit-setting acme.a=b | --audit-setting refers to the audit plugin"
+                        + " \\\"acme\\\", but --audit-plugin is \\\"\\\"",
+                "--limits all | --limits: invalid limit \\\"all\\\": expected a scope (user:NAME,"
+                        + " role:NAME, prefix:KEY_PREFIX or all) followed by limits, for example"
+                        + " user:alice calls=100 bytes=4MiB open=10",
                 "--feature-gates LeaseCheckpointPersist=true | enabling feature gate"
                         + " LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
             })
@@ -382,7 +381,10 @@ class LauncherTest {
                         "flag is no longer supported - ignoring", "\"flag-name\":\"force\""));
     }
 
-    /** It stands in etcd's sample file and in its countless copies. */
+    /**
+     * The flag appears in etcd's sample configuration and in its many copies, so it must be
+     * accepted.
+     */
     @Test
     void enablePprofIsAcceptedAndSuggestsFlightRecorder() {
         assertTrue(configure("--enable-pprof").isPresent());

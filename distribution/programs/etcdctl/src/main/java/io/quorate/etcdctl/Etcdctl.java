@@ -29,7 +29,7 @@ import io.quorate.etcdctl.connection.RpcException;
 import java.util.List;
 import java.util.Map;
 
-/** All commands, under the headings of etcdctl's help (CT-16). */
+/** Builds the v3 command tree, grouped under the headings of etcdctl's help. */
 final class Etcdctl {
     private static final String KEYS = "Key-value commands";
     private static final String CLUSTER = "Cluster maintenance commands";
@@ -83,7 +83,7 @@ final class Etcdctl {
                         .withPersistentFlags(GlobalFlags.ALL));
     }
 
-    /** A call's failure that no command has words of its own for ends the tool with code 1. */
+    /** Makes every command exit with code 1 on an RPC failure that it does not handle itself. */
     private static Command exitOnRpcFailure(Command command) {
         return command.mapActions(action ->
                 invocation -> {

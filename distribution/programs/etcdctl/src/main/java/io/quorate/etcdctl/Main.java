@@ -11,14 +11,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** {@code bin/etcdctl}. */
+/** Entry point of {@code bin/etcdctl}. */
 public final class Main {
-    /** With the value 2 the tool speaks the v2 API. */
+    /** The value 2 selects the v2 API. */
     private static final String API_VERSION_VARIABLE = "ETCDCTL_API";
 
     private Main() {}
 
-    /** Runs one command and ends the process with its exit code. */
+    /** Runs one command and exits with its exit code. */
     public static void main(String[] args) {
         NetworkDefaults.apply();
         int code = run(Terminal.ofProcess(), environment(), Program.rawArguments(args));
@@ -40,7 +40,7 @@ public final class Main {
                 : Etcdctl.program(terminal, environment).run(arguments);
     }
 
-    /** The process's variables as byte strings. */
+    /** Returns the environment variables, with their values as byte strings. */
     static Map<String, String> environment() {
         Map<String, String> environment = new HashMap<>();
         for (Map.Entry<String, String> variable : System.getenv().entrySet()) {

@@ -59,8 +59,8 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Some commands against a server of canned answers in this process, for the JVM to record the
- * tool's start-up cache from. {@code QUORATE_AOT=record bin/etcdctl} runs it.
+ * The training run for etcdctl's AOT cache: runs common commands against an in-process fake server.
+ * {@code QUORATE_AOT=record bin/etcdctl} starts it.
  */
 public final class Warmup {
     private static final int ROUNDS = 30;
@@ -68,9 +68,9 @@ public final class Warmup {
 
     private Warmup() {}
 
-    /** Runs the commands; fails where one of them does. */
+    /** Runs the commands and fails if any of them does. */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
-        // What Main does before it runs a command.
+        // Exercise the code that Main runs before each command.
         Program.rawArguments(args);
         Main.environment();
         try (ServerSocket listener = listener()) {
@@ -96,7 +96,7 @@ public final class Warmup {
         }
     }
 
-    /** Some of the commands with TLS, by a certificate that is there no longer than they run. */
+    /** Runs some commands over TLS with a temporary self-signed certificate. */
     private static void withTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
         SelfSignedCertificates.CertificateFiles keys = WarmupCertificate.create(directory);
@@ -143,11 +143,11 @@ public final class Warmup {
         Program program = Etcdctl.program(terminal, environment);
         int code = program.run(List.of(args));
         if (code != 0) {
-            throw new IllegalStateException(String.join(" ", args) + " ended with " + code);
+            throw new IllegalStateException(String.join(" ", args) + " exited with code " + code);
         }
     }
 
-    /** What the server puts around a connection. */
+    /** Optionally wraps an accepted socket in TLS. */
     private interface SocketWrapper {
         Socket wrap(Socket plain) throws IOException;
     }
@@ -190,7 +190,7 @@ public final class Warmup {
 
                         @Override
                         public void close() {
-                            // The client ends the connection.
+                            // The client closes the connection.
                         }
                     };
             GrpcServerConnection connection = server.open(sink, Attributes.EMPTY);

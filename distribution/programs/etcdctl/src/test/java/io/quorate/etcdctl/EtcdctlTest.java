@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What etcdctl refuses before it asks a cluster: exit codes and words of the real one. */
+/**
+ * Tests the behaviour that needs no cluster. Expected messages and exit codes are those of etcd's
+ * tool.
+ */
 final class EtcdctlTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();

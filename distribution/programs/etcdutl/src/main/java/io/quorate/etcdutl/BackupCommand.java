@@ -11,8 +11,8 @@ import java.time.Clock;
 import java.util.Map;
 
 /**
- * {@code backup} (UT-10), as etcdutl had it up to 3.5 and, with other defaults, the etcdctl of the
- * v2 API (C2-20).
+ * The {@code backup} command of etcdutl 3.5 and earlier. The v2 {@code etcdctl backup} delegates to
+ * it with different defaults.
  */
 final class BackupCommand {
     private static final String DATA_DIR = "data-dir";
@@ -53,9 +53,10 @@ final class BackupCommand {
             ConsoleLog log =
                     new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/backup");
             if (result.v3Omitted()) {
-                log.accept("the keys of the v3 API were left out; --with-v3 takes them", Map.of());
+                log.accept("v3 keys were not copied; use --with-v3 to include them", Map.of());
             }
-            log.accept("backed up", Map.of("keys", result.keys(), "v2-index", result.index()));
+            log.accept(
+                    "backup completed", Map.of("keys", result.keys(), "v2-index", result.index()));
         });
     }
 }

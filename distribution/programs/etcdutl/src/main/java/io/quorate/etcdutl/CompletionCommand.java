@@ -3,7 +3,7 @@ package io.quorate.etcdutl;
 import io.quorate.cli.Command;
 import io.quorate.cli.CompletionScript;
 
-/** {@code completion} (UT-09): scripts that ask the tool itself what may come next. */
+/** The {@code completion} command, which prints a shell completion script. */
 final class CompletionCommand {
     private CompletionCommand() {}
 

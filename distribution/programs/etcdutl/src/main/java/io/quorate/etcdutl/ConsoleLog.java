@@ -14,10 +14,10 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * What the tool does, on standard error, as etcd's tool tells it: time, level, place, message and
- * fields, with tabs between them.
+ * Logs progress to standard error in the console format of etcd's tool: time, level, caller,
+ * message and fields, separated by tabs.
  *
- * @param caller of the code that tells
+ * @param caller the component shown as the caller
  */
 record ConsoleLog(Terminal terminal, Clock clock, String caller)
         implements BiConsumer<String, Map<String, Object>> {

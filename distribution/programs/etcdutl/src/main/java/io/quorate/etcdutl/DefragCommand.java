@@ -5,7 +5,7 @@ import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
 import io.quorate.engine.server.offline.OfflineState;
 
-/** {@code defrag} (UT-06). */
+/** The {@code defrag} command. */
 final class DefragCommand {
     private static final String DATA_DIR = "data-dir";
 

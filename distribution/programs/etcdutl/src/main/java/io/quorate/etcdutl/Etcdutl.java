@@ -12,12 +12,12 @@ import io.quorate.engine.node.config.ServerVersion;
 import java.util.List;
 import java.util.Map;
 
-/** The tool with all its commands (UT-*). */
+/** Builds and runs the command tree. */
 final class Etcdutl {
-    /** The flag for the output format. */
+    /** Name of the output format flag. */
     static final String WRITE_OUT = "write-out";
 
-    /** The flag for how long to wait for a lock. */
+    /** Name of the file lock timeout flag. */
     static final String TIMEOUT = "timeout";
 
     private final Program program;
@@ -60,7 +60,7 @@ final class Etcdutl {
     /**
      * Runs one command line.
      *
-     * @param args what was typed after the tool's name, byte strings
+     * @param args the arguments after the program name, as byte strings
      * @return the exit code
      */
     int run(List<String> args) {
@@ -73,7 +73,7 @@ final class Etcdutl {
         terminal.println("API version: " + ServerVersion.ETCD.substring(0, end));
     }
 
-    /** A failure that ends the tool with exit code 1. */
+    /** Returns an exception that exits with code 1. */
     static ExitException failure(String message) {
         return new ExitException(ExitException.ERROR, message);
     }

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** {@code hashkv}: of a snapshot file, or of the data directory of a member (UT-07). */
+/** The {@code hashkv} command, which hashes a snapshot file or a member's data directory. */
 final class HashKvCommand {
     private static final String REVISION = "rev";
 

@@ -6,15 +6,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What the tool shares with the server beside it, so that it writes data which that server opens.
+ * The installation that etcdutl shares with the server, so that it writes data that this server can
+ * open.
  *
- * @param home the folder with {@code bin} and {@code lib}
+ * @param home the directory that contains {@code bin} and {@code lib}
  */
 record Installation(Optional<Path> home, DistributionConfig distribution) {
-    /** The tool alone. */
+    /** No installation: no plugins directory and no distribution defaults. */
     static final Installation NONE = new Installation(Optional.empty(), DistributionConfig.EMPTY);
 
-    /** The directory with further storage plugins, unless a flag names another. */
+    /** Returns the default directory of additional storage plugins. */
     Optional<Path> pluginsDirectory() {
         return distribution
                 .value("plugins-dir")

@@ -9,14 +9,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** The process. */
+/** Entry point of {@code bin/etcdutl}. */
 public final class Main {
     private Main() {}
 
     /**
-     * Runs one command line and ends the process with its exit code.
+     * Runs one command line and exits with its exit code.
      *
-     * @param arguments what was typed after the tool's name
+     * @param arguments the arguments after the program name
      */
     public static void main(String[] arguments) {
         Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);

@@ -20,12 +20,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code migrate} (UT-08), and two of our own: with {@code --into} a copy of the data for other
- * storage plugins, with {@code --v2-keys} what {@code etcdctl migrate} did (CT-61).
+ * The {@code migrate} command, with two extensions: {@code --into} copies the data to other storage
+ * plugins, and {@code --v2-keys} converts v2 keys as {@code etcdctl migrate} used to.
  *
- * <p>The form of our data follows from the plugin, not from a release of etcd, so there is nothing
- * to rewrite: the version that is there already is confirmed, any other is refused with the way
- * that leads there.
+ * <p>Quorate's storage format depends on the plugin, not on the etcd version, so {@code
+ * --target-version} rewrites nothing. It confirms the current version, and rejects any other with
+ * instructions.
  */
 final class MigrateCommand {
     private static final String DATA_DIR = "data-dir";
@@ -64,24 +64,23 @@ final class MigrateCommand {
                                 + " recommended."),
                 Flag.string(
                         INTO,
-                        "Copies the data into this empty data directory, held by the plugins of"
-                                + " --storage-log and --storage-state, and compares"),
-                Flag.bool(
-                        V2_KEYS,
-                        "Makes keys of the v3 API of those of the v2 API, which stay there too"),
-                Flag.bool(NO_TTL, "Leaves out keys with a TTL; with --v2-keys"),
+                        "Copy the data to this empty data directory, using the plugins given by"
+                                + " --storage-log and --storage-state, and verify the copy"),
+                Flag.bool(V2_KEYS, "Copy the v2 keys to the v3 key space; the v2 keys are kept"),
+                Flag.bool(NO_TTL, "Skip keys that have a TTL (with --v2-keys)"),
                 Flag.string(
-                        TRANSFORMER, "Path to a program that makes the new keys; with --v2-keys"),
+                        TRANSFORMER, "Path to a program that transforms each key (with --v2-keys)"),
                 Flag.string(
                         WAL_DIR,
-                        "Path to the log if it is not in the data dir; with --into or --v2-keys"),
+                        "Path to the WAL directory if it is outside the data directory (with --into"
+                                + " or --v2-keys)"),
                 StorageFlags.log(installation),
                 StorageFlags.state(installation),
                 StorageFlags.SETTING,
                 StorageFlags.PLUGINS);
     }
 
-    /** Which of the three is meant depends on the flags. */
+    /** Selects one of the three modes from the flags. */
     private record Modes(
             RequiredArguments copy, RequiredArguments v2Keys, RequiredArguments version)
             implements ValidatingAction {
@@ -116,7 +115,7 @@ final class MigrateCommand {
             int keys = KeyMigration.run(request);
             invocation.terminal().println("finished transforming keys");
             new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
-                    .accept("keys of the v2 API are keys of the v3 API", Map.of("changed", keys));
+                    .accept("copied v2 keys to the v3 key space", Map.of("changed", keys));
         });
     }
 
@@ -131,7 +130,7 @@ final class MigrateCommand {
             StorageMigration.Result result = StorageMigration.run(request);
             new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
                     .accept(
-                            "copied and compared",
+                            "copied and verified the data",
                             Map.of(
                                     "rows",
                                     result.records(),
@@ -181,7 +180,7 @@ final class MigrateCommand {
             return Integer.parseUnsignedInt(part);
         } catch (NumberFormatException e) {
             throw ExitException.badArguments(
-                    "failed to parse target version: " + target + " is no version");
+                    "failed to parse target version: " + target + " is not a valid version");
         }
     }
 
@@ -192,10 +191,11 @@ final class MigrateCommand {
             return;
         }
         throw Etcdutl.failure(
-                "the data is of version \""
+                "cannot migrate storage version \""
                         + current
-                        + "\" and has no form of its own for version \""
+                        + "\" to \""
                         + target
-                        + "\"; take a snapshot and restore it with the etcdutl of that version");
+                        + "\" in place; save a snapshot and restore it with the etcdutl of that"
+                        + " version");
     }
 }

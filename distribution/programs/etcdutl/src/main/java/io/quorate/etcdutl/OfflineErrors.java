@@ -12,24 +12,24 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 
-/** What goes wrong offline, as the messages and exit codes of the tool. */
+/** Translates the exceptions of offline operations to etcdutl's messages and exit codes. */
 final class OfflineErrors {
     private OfflineErrors() {}
 
-    /** Work on files. */
+    /** An operation on files. */
     interface Task {
         void run() throws IOException;
     }
 
-    /** Does the work; what is wrong with files, stores and requests ends the tool with code 1. */
+    /** Runs a task. I/O, storage, configuration and request errors exit with code 1. */
     static void translate(Task task) {
         translate("stat", task);
     }
 
     /**
-     * As {@link #translate(Task)}.
+     * Like {@link #translate(Task)}.
      *
-     * @param syscall call of the system that etcd makes for the file, which names it when it fails
+     * @param syscall the system call that etcd names in its message for a missing file
      */
     static void translate(String syscall, Task task) {
         try {
@@ -46,7 +46,7 @@ final class OfflineErrors {
         }
     }
 
-    /** As {@link #translate(Task)}, with words around the message. */
+    /** Like {@link #translate(Task)}, but adds a prefix and a suffix to the error message. */
     static void translate(String prefix, String suffix, Task task) {
         try {
             translate(task);

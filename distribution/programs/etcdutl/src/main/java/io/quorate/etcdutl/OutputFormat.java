@@ -11,7 +11,7 @@ import io.quorate.engine.state.mvcc.KvHash;
 import java.util.List;
 import java.util.Locale;
 
-/** Prints results in the chosen format (UT-01). */
+/** The output formats of {@code --write-out}. */
 enum OutputFormat {
     SIMPLE,
     FIELDS,
@@ -20,9 +20,9 @@ enum OutputFormat {
     PROTOBUF;
 
     /**
-     * The format that {@code --write-out} names.
+     * Returns the format selected by {@code --write-out}.
      *
-     * @throws ExitException for a name that is none
+     * @throws ExitException if the format is unknown
      */
     static OutputFormat of(Invocation invocation) {
         String name = invocation.flags().getString(Etcdutl.WRITE_OUT);

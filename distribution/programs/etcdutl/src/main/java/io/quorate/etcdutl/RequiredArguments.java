@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * An action that runs only with these flags, or with so many arguments.
+ * Wraps an action with a check for required flags or an exact argument count.
  *
- * @param flags that must be given
- * @param arguments how many there must be, -1 for any number
+ * @param flags the flags that must be set
+ * @param arguments the required number of positional arguments, or -1 for any
  */
 record RequiredArguments(List<String> flags, int arguments, Action action)
         implements ValidatingAction {

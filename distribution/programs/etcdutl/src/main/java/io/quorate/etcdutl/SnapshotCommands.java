@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Optional;
 
-/** {@code snapshot status} and {@code snapshot restore} (UT-02 to UT-05). */
+/** The {@code snapshot status} and {@code snapshot restore} commands. */
 final class SnapshotCommands {
     private static final String DATA_DIR = "data-dir";
     private static final String WAL_DIR = "wal-dir";
@@ -114,7 +114,7 @@ final class SnapshotCommands {
         }
         if (bump < 0) {
             throw ExitException.badArguments(
-                    "--bump-revision must be at most " + Long.MAX_VALUE + ", as revisions are");
+                    "--bump-revision must be at most " + Long.MAX_VALUE + ", the maximum revision");
         }
         String name = text(flags, NAME);
         String dataDir = text(flags, DATA_DIR);
@@ -139,7 +139,7 @@ final class SnapshotCommands {
         return ByteStrings.decodeUtf8(flags.getString(name));
     }
 
-    /** The path in a flag, if there is one. */
+    /** Returns the path in a flag, or empty if the flag is empty. */
     static Optional<Path> optionalPath(FlagValues flags, String name) {
         return Optional.of(flags.getString(name))
                 .filter(text -> !text.isEmpty())

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Which plugins hold the data: the flags of the same names that the member has. */
+/**
+ * The flags that select and configure storage plugins. They have the same names as the server's
+ * flags.
+ */
 final class StorageFlags {
     private static final String LOG = "storage-log";
     private static final String STATE = "storage-state";
@@ -27,22 +30,22 @@ final class StorageFlags {
                     "storage-setting",
                     FlagType.STRINGS,
                     "",
-                    "A setting of a storage plugin, such as file.log.segment-bytes=1048576; may be"
+                    "Storage plugin setting, such as file.log.segment-bytes=1048576; may be"
                             + " repeated");
     static final Flag PLUGINS =
             Flag.string(
                     "plugins-dir",
-                    "Directory with one directory of jars for each further plugin (default plugins"
-                            + " beside lib)");
+                    "Directory of additional plugins, with one subdirectory of jars per plugin"
+                            + " (default: plugins in the installation directory)");
 
     private StorageFlags() {}
 
     static Flag log(Installation installation) {
-        return plugin(LOG, installation, "Plugin that holds the Raft log");
+        return plugin(LOG, installation, "Storage plugin for the Raft log");
     }
 
     static Flag state(Installation installation) {
-        return plugin(STATE, installation, "Plugin that holds the state");
+        return plugin(STATE, installation, "Storage plugin for the state store");
     }
 
     private static Flag plugin(String name, Installation installation, String usage) {
@@ -61,7 +64,10 @@ final class StorageFlags {
                 installation);
     }
 
-    /** For data that no other plugin is asked about: the defaults of others would be refused. */
+    /**
+     * Returns the configuration for a new data directory. Distribution defaults for unused plugins
+     * are dropped, because they would be rejected.
+     */
     static ServerConfig.Storage forNewData(FlagValues flags, Installation installation) {
         ServerConfig.Storage storage = storage(flags, installation);
         Set<String> usedPlugins = new HashSet<>(List.of(storage.log(), storage.state()));
@@ -72,7 +78,10 @@ final class StorageFlags {
                 storage.log(), storage.state(), settings, plugins(flags, installation));
     }
 
-    /** For data that tells which plugins wrote it. */
+    /**
+     * Returns the configuration for an existing data directory, which records the plugins that
+     * wrote it.
+     */
     static ServerConfig.Storage forExistingData(FlagValues flags, Installation installation) {
         return storage(DEFAULT_PLUGIN, DEFAULT_PLUGIN, flags, installation);
     }
@@ -95,12 +104,14 @@ final class StorageFlags {
         return flags.getList(SETTING.name()).stream().map(ByteStrings::decodeUtf8).toList();
     }
 
-    /** The settings of a command that has no flag for them. */
+    /**
+     * Returns the distribution's default settings, for commands without {@code --storage-setting}.
+     */
     static Map<String, Map<String, String>> settings(Installation installation) {
         return groupByPlugin(installation.distribution().values(SETTING.name()));
     }
 
-    /** Settings by the plugin that stands before their first dot; the last of a name counts. */
+    /** Groups {@code PLUGIN.NAME=VALUE} entries by plugin. The last value of a setting wins. */
     private static Map<String, Map<String, String>> groupByPlugin(List<String> entries) {
         Map<String, Map<String, String>> settings = new HashMap<>();
         for (String entry : entries) {

@@ -24,7 +24,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 
-/** The tool's commands in this process, on a small snapshot. */
+/** Runs the commands in-process on a small snapshot. */
 class EtcdutlTest {
     private static final String PEERS = "http://127.0.0.1:2380";
 
@@ -34,7 +34,9 @@ class EtcdutlTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
-    /** Two keys, one of them in two versions, and one that was deleted: revisions 2 to 6. */
+    /**
+     * Writes revisions 2 to 6: two live keys, one of them with two versions, and one deleted key.
+     */
     @BeforeEach
     void writeSnapshot() throws IOException {
         snapshot = directory.resolve("snapshot.db");
@@ -112,7 +114,7 @@ class EtcdutlTest {
         assertEquals(0, run("migrate", "--data-dir", data.toString(), "--target-version", "3.7"));
         assertTrue(err().contains("\tstorage version up-to-date\t"), err());
         assertEquals(1, run("migrate", "--data-dir", data.toString(), "--target-version", "3.6"));
-        assertTrue(err().contains("the data is of version \"3.7.0\""), err());
+        assertTrue(err().contains("cannot migrate storage version \"3.7.0\""), err());
         assertEquals(1, run("hashkv", data.toString(), "--rev", "7"));
         assertEquals("Error: mvcc: required revision is a future revision\n", err());
     }
@@ -185,7 +187,7 @@ class EtcdutlTest {
         return ByteBuffer.allocate(17).putLong(main).put((byte) '_').putLong(0).array();
     }
 
-    /** An mvccpb.KeyValue with the value {@code v}. */
+    /** Returns a serialized {@code mvccpb.KeyValue} with the value {@code v}. */
     private static byte[] keyValue(String key, int created, int modified, int version) {
         return new byte[] {
             0x0a,

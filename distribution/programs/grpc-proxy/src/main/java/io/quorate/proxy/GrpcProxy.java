@@ -33,6 +33,8 @@ import io.quorate.proxy.upstream.UnaryCall;
 import io.quorate.proxy.upstream.Upstream;
 import io.quorate.proxy.watch.WatchCoalescer;
 
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -47,13 +49,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 /**
- * A gRPC proxy as a library: clients in front, a cluster behind. {@code etcd grpc-proxy start} is
- * this and a command line. Any thread.
+ * An embeddable gRPC proxy in front of a cluster; {@code etcd grpc-proxy start} wraps it.
+ * Thread-safe.
  */
 public final class GrpcProxy implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
 
-    /** How long calls in flight may take to end. */
+    /** Time for in-flight RPCs to complete on shutdown. */
     private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofSeconds(2);
 
     private final MetricRegistry metrics = new MetricRegistry();
@@ -65,7 +67,7 @@ public final class GrpcProxy implements AutoCloseable {
     private final List<HttpListener> listeners = new ArrayList<>();
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
-    private GrpcEndpoint mount;
+    private @Nullable GrpcEndpoint mount;
 
     private GrpcProxy(ProxyConfig config) {
         ProxyConfig.UpstreamConfig upstreamConfig = config.upstream();
@@ -97,7 +99,10 @@ public final class GrpcProxy implements AutoCloseable {
         }
     }
 
-    /** Keys and values, with the cache before and, where wanted, order behind it. */
+    /**
+     * Registers the KV handlers. Requests pass through the cache and then, if enabled, the ordering
+     * check.
+     */
     private void registerKvHandlers(ProxyConfig.UpstreamConfig upstreamConfig) {
         RangeCache cache = new RangeCache(metrics, System::nanoTime);
         MonotonicReads ordering = new MonotonicReads();
@@ -124,7 +129,8 @@ public final class GrpcProxy implements AutoCloseable {
                         KVGrpc.getTxnMethod(),
                         cache.invalidateOnTxn(
                                 trackRevision.apply(services.upstreamCall(KVGrpc.getTxnMethod()))));
-        // These change keys, or who may read them, or which revisions there are.
+        // These RPCs change keys, read permissions or the available revisions, so they invalidate
+        // the whole cache.
         for (MethodDescriptor<?, ?> method :
                 List.of(
                         KVGrpc.getCompactMethod(),
@@ -140,9 +146,9 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     /**
-     * Starts a proxy; returns when clients are served. Members are not waited for.
+     * Starts a proxy and returns once it accepts clients. Does not wait for the cluster.
      *
-     * @throws ConfigException for an address that cannot be bound
+     * @throws ConfigException if an address cannot be bound
      */
     public static GrpcProxy start(ProxyConfig config) {
         GrpcProxy proxy = new GrpcProxy(config);
@@ -197,29 +203,29 @@ public final class GrpcProxy implements AutoCloseable {
         LOG.log(INFO, "started gRPC proxy", LogFields.of("address", address().hostPort()));
     }
 
-    /** Where clients connect; a port that the system chose is filled in. */
+    /** Returns the client address, including an ephemeral port. */
     public MemberUrl address() {
         return listeners.getFirst().boundUrl();
     }
 
-    /** From now on calls go to these members; what runs at others may end there. */
+    /** Sends new RPCs to these endpoints. RPCs in flight on other members may complete there. */
     public void setEndpoints(List<String> endpoints) {
         upstream.client().setEndpoints(endpoints);
     }
 
-    /** Completes when the proxy has ended. */
+    /** Returns a future that completes when the proxy has stopped. */
     public CompletableFuture<Void> terminated() {
         return terminated.copy();
     }
 
-    /** Calls in flight may end within a grace, then nothing is served. Harmless when repeated. */
+    /** Stops the proxy after a grace period for in-flight RPCs. Idempotent. */
     @Override
     public void close() {
         if (!closing.compareAndSet(false, true)) {
             return;
         }
         registration.close();
-        // Streams would go on for ever: they end first, so that the grace is for the others.
+        // Close the long-lived streams first, so that they do not use up the grace period.
         watches.close();
         leases.close();
         if (mount != null) {
@@ -238,7 +244,7 @@ public final class GrpcProxy implements AutoCloseable {
             mount.stop(SHUTDOWN_GRACE_PERIOD)
                     .get(SHUTDOWN_GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.log(INFO, "cutting calls that did not end in time");
+            LOG.log(INFO, "aborting RPCs that did not complete within the shutdown grace period");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

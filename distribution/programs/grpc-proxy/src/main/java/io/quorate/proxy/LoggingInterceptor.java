@@ -11,7 +11,7 @@ import io.quorate.api.common.LogFields;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;
 
-/** Logs every call when it ends ({@code --experimental-enable-grpc-logging}). */
+/** Logs every RPC when it completes ({@code --experimental-enable-grpc-logging}). */
 final class LoggingInterceptor implements ServerInterceptor {
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
 

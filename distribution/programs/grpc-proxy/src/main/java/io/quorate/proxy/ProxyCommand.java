@@ -12,13 +12,15 @@ import io.quorate.cli.terminal.Terminal;
 import java.util.List;
 import java.util.Map;
 
-/** {@code etcd grpc-proxy}. */
+/** The {@code etcd grpc-proxy} command. */
 public final class ProxyCommand {
     private final Terminal terminal;
     private final Runnable onReady;
 
     /**
-     * @param onReady called once, when clients are served
+     * Creates the command.
+     *
+     * @param onReady called once, when the proxy accepts clients
      */
     public ProxyCommand(Terminal terminal, Runnable onReady) {
         this.terminal = terminal;
@@ -26,10 +28,10 @@ public final class ProxyCommand {
     }
 
     /**
-     * Runs until the proxy ends.
+     * Runs the proxy until it stops.
      *
-     * @param arguments from {@code grpc-proxy} on
-     * @return the exit code (GP-19)
+     * @param arguments the command line, starting with {@code grpc-proxy}
+     * @return the exit code
      */
     public int run(List<String> arguments) {
         Command start = Command.leaf("start", "start the grpc proxy", this::start, ProxyFlags.ALL);

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a proxy is told when it starts.
+ * The configuration of a proxy.
  *
- * @param listener what clients meet
- * @param upstream what is behind the proxy
- * @param advertisedAddress where clients can reach it, {@code host:port}; empty to show them the
- *     members of the cluster instead (GP-10)
- * @param registry where proxies of the same cluster find each other; empty for nowhere
+ * @param listener the client-facing settings
+ * @param upstream the cluster-facing settings
+ * @param advertisedAddress the proxy's {@code host:port}, which MemberList returns; if empty,
+ *     MemberList returns the cluster's members
+ * @param registry where the proxies of a cluster register themselves; empty to disable registration
  */
 public record ProxyConfig(
         ListenerConfig listener,
@@ -25,11 +25,13 @@ public record ProxyConfig(
         Optional<Registry> registry) {
 
     /**
-     * @param listen where clients connect, for gRPC and for the pages
-     * @param metrics further addresses for the pages alone (GP-14)
-     * @param tls for those of the addresses that ask for it
-     * @param connections limits and timings of clients' connections
-     * @param logRequests whether a line is logged for each call
+     * Client-facing settings.
+     *
+     * @param listen the address for gRPC and the HTTP endpoints
+     * @param metrics additional addresses for the HTTP endpoints only
+     * @param tls the TLS contexts for {@code https} addresses
+     * @param connections limits and keep-alive settings of client connections
+     * @param logRequests whether to log every RPC
      */
     public record ListenerConfig(
             MemberUrl listen,
@@ -43,18 +45,22 @@ public record ProxyConfig(
     }
 
     /**
-     * @param client how they are reached; without credentials, since each client brings its own
-     * @param syncInterval how often the members are asked where members are (GP-02); zero for never
-     * @param namespace what stands before the keys of this proxy's clients at the members (GP-08);
-     *     may be empty
-     * @param monotonicReads whether serializable reads never go back, whichever member answers
+     * Cluster-facing settings.
+     *
+     * @param client the client configuration, without credentials, because each client's token is
+     *     forwarded
+     * @param syncInterval how often to refresh the endpoints from the member list; zero to disable
+     * @param namespace the prefix added to all keys; may be empty
+     * @param monotonicReads whether serializable reads are monotonic across members
      */
     public record UpstreamConfig(
             ClientConfig client, Duration syncInterval, String namespace, boolean monotonicReads) {}
 
     /**
-     * @param prefix common to the proxies of a cluster (GP-09)
-     * @param ttlSeconds how long a proxy that was killed is still listed; at least 1
+     * Settings for endpoint registration.
+     *
+     * @param prefix the key prefix shared by the proxies of a cluster
+     * @param ttlSeconds how long a killed proxy stays registered; at least 1
      */
     public record Registry(String prefix, long ttlSeconds) {}
 }

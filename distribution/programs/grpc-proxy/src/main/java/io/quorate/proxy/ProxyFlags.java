@@ -32,13 +32,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The flags of {@code etcd grpc-proxy start} and what they mean (GP-01 to GP-03, GP-19). */
+/**
+ * Defines the flags of {@code etcd grpc-proxy start} and converts them to a {@link ProxyConfig}.
+ */
 final class ProxyFlags {
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
 
     private static final int DEFAULT_MAX_SEND_BYTES = 1536 << 10;
 
-    /** What grpc-go takes from a client when it is not told otherwise. */
+    /** The default receive limit of a grpc-go server. */
     private static final int MAX_REQUEST_BYTES = 4 << 20;
 
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
@@ -47,71 +49,119 @@ final class ProxyFlags {
     private static final String PPROF = "enable-pprof";
 
     static final Flag[] ALL = {
-        // Clients.
-        text("listen-addr", "127.0.0.1:23790", "where clients connect"),
-        text("metrics-addr", "", "one more URL for /metrics and /health"),
-        text("cert-file", "", "certificate that the proxy shows its clients"),
-        text("key-file", "", "key of that certificate"),
-        text("trusted-ca-file", "", "clients must have a certificate of this authority"),
-        text("client-crl-file", "", "clients' certificates that were revoked"),
-        Flag.bool("auto-tls", "serve TLS with a certificate made on the spot"),
-        Flag.of("self-signed-cert-validity", FlagType.UINT, "1", "years that such a one is valid"),
+        // Client-facing flags.
+        text("listen-addr", "127.0.0.1:23790", "host:port on which the proxy accepts clients"),
+        text(
+                "metrics-addr",
+                "",
+                "additional URL that serves only the metrics and health endpoints"),
+        text("cert-file", "", "TLS certificate that the proxy presents to clients"),
+        text("key-file", "", "private key for --cert-file"),
+        text(
+                "trusted-ca-file",
+                "",
+                "CA bundle for client certificates; if set, clients must present one"),
+        text("client-crl-file", "", "revocation list (CRL) checked against client certificates"),
+        Flag.bool("auto-tls", "serve TLS with a generated self-signed certificate"),
+        Flag.of(
+                "self-signed-cert-validity",
+                FlagType.UINT,
+                "1",
+                "lifetime of the --auto-tls certificate, in years"),
         Flag.of(
                 "listen-cipher-suites",
                 FlagType.STRINGS,
                 "",
-                "cipher suites for clients, in Go's names; without any the JVM chooses"),
-        text("tls-min-version", "TLS1.2", "oldest TLS version for clients: TLS1.2 or TLS1.3"),
-        text("tls-max-version", "", "newest TLS version for clients; empty for no limit"),
-        duration("grpc-keepalive-min-time", "5s", "least time between two pings of a client"),
-        duration("grpc-keepalive-interval", "2h0m0s", "silence after which a client is pinged"),
-        duration("grpc-keepalive-timeout", "20s", "how long to wait for its answer"),
+                "TLS cipher suites offered to clients, by Go name; empty for the JVM's defaults"),
+        text(
+                "tls-min-version",
+                "TLS1.2",
+                "lowest TLS version accepted from clients: TLS1.2 or TLS1.3"),
+        text(
+                "tls-max-version",
+                "",
+                "highest TLS version accepted from clients; empty for no limit"),
+        duration(
+                "grpc-keepalive-min-time",
+                "5s",
+                "shortest allowed interval between a client's keep-alive pings"),
+        duration(
+                "grpc-keepalive-interval",
+                "2h0m0s",
+                "idle time after which the proxy pings a client"),
+        duration(
+                "grpc-keepalive-timeout",
+                "20s",
+                "time to wait for a client's ping acknowledgement before disconnecting"),
         Flag.of(
                 "max-concurrent-streams",
                 FlagType.UINT,
                 "4294967295",
-                "calls that may be open on one connection"),
-        text("data-dir", "default.proxy", "where --auto-tls keeps its certificate"),
-        // The cluster.
-        Flag.of("endpoints", FlagType.STRINGS, "127.0.0.1:2379", "members of the cluster"),
-        text("discovery-srv", "", "domain whose SRV records name the members"),
-        text("discovery-srv-name", "", "name of one cluster among several of that domain"),
-        Flag.bool("insecure-discovery", "take members without TLS from SRV records too"),
+                "limit on open HTTP/2 streams per client connection"),
+        text("data-dir", "default.proxy", "directory in which --auto-tls stores its certificate"),
+        // Cluster-facing flags.
+        Flag.of(
+                "endpoints",
+                FlagType.STRINGS,
+                "127.0.0.1:2379",
+                "client addresses of the cluster's members, comma-separated"),
+        text("discovery-srv", "", "domain whose DNS SRV records list the members"),
+        text(
+                "discovery-srv-name",
+                "",
+                "SRV service name suffix that selects one of the domain's clusters"),
+        Flag.bool("insecure-discovery", "also use SRV records of members without TLS"),
         duration(
-                "endpoints-auto-sync-interval", "0s", "how often to ask for the members; 0: never"),
-        text("cert", "", "certificate that the proxy shows to members; without a common name"),
-        text("key", "", "key of that certificate"),
-        text("cacert", "", "members must have a certificate of this authority"),
-        Flag.bool("insecure-skip-tls-verify", "trust any member; for tests only"),
-        duration("dial-keepalive-time", "0s", "silence after which a member is pinged; 0: never"),
-        duration("dial-keepalive-timeout", "20s", "how long to wait for its answer"),
-        Flag.bool("permit-without-stream", "ping members even while no call is open"),
+                "endpoints-auto-sync-interval",
+                "0s",
+                "interval for refreshing the endpoints from the member list; 0 disables it"),
+        text(
+                "cert",
+                "",
+                "TLS client certificate that the proxy presents to members; must not have a Common"
+                        + " Name"),
+        text("key", "", "private key for --cert"),
+        text("cacert", "", "CA bundle for the members' server certificates"),
+        Flag.bool(
+                "insecure-skip-tls-verify",
+                "do not verify the members' certificates; for testing only"),
+        duration(
+                "dial-keepalive-time",
+                "0s",
+                "idle time after which the proxy pings a member; 0 disables pings"),
+        duration(
+                "dial-keepalive-timeout",
+                "20s",
+                "time to wait for a member's ping acknowledgement before disconnecting"),
+        Flag.bool("permit-without-stream", "ping members even when no RPC is active"),
         Flag.of(
                 "max-send-bytes",
                 FlagType.INT,
                 "" + DEFAULT_MAX_SEND_BYTES,
-                "largest request for a member"),
+                "size limit for requests sent to members, in bytes"),
         Flag.of(
                 "max-recv-bytes",
                 FlagType.INT,
                 "" + Integer.MAX_VALUE,
-                "largest answer taken from a member"),
-        text("namespace", "", "prefix that the keys of this proxy's clients have at the members"),
+                "size limit for responses received from members, in bytes"),
+        text("namespace", "", "key prefix to which the proxy's clients are confined"),
         Flag.bool(
                 "experimental-serializable-ordering",
-                "serializable reads never go back, whichever member answers"),
+                "keep serializable reads monotonic across members"),
         text(LEASING, "", "not supported"),
-        // The proxy itself.
-        text("advertise-client-url", "127.0.0.1:23790", "address of the proxy for its clients"),
-        text("resolver-prefix", "", "where the proxies of a cluster register"),
-        Flag.of(
-                "resolver-ttl",
-                FlagType.INT,
-                "0",
-                "seconds that a proxy which was killed stays registered"),
-        Flag.bool("experimental-enable-grpc-logging", "log every call"),
-        Flag.bool(PPROF, "accepted; the JVM has tools of its own"),
-        Flag.bool("debug", "log what happens in detail"),
+        // Registration and diagnostics.
+        text(
+                "advertise-client-url",
+                "127.0.0.1:23790",
+                "proxy address that clients receive in the member list"),
+        text(
+                "resolver-prefix",
+                "",
+                "key prefix under which the proxies of a cluster register themselves"),
+        Flag.of("resolver-ttl", FlagType.INT, "0", "TTL of the proxy's registration, in seconds"),
+        Flag.bool("experimental-enable-grpc-logging", "log every RPC"),
+        Flag.bool(PPROF, "ignored; profile the proxy with JDK Flight Recorder instead"),
+        Flag.bool("debug", "log at debug level"),
     };
 
     private final FlagValues values;
@@ -129,10 +179,10 @@ final class ProxyFlags {
     }
 
     /**
-     * The configuration that the flags describe. Reads certificates, and makes one for {@code
-     * --auto-tls}.
+     * Returns the configuration that the flags describe. Loads certificates, and generates one for
+     * {@code --auto-tls}.
      *
-     * @throws ConfigException in etcd's words where etcd has some
+     * @throws ConfigException if a flag is invalid, with etcd's message where it has one
      */
     static ProxyConfig toConfig(FlagValues values) {
         ProxyFlags flags = new ProxyFlags(values);
@@ -158,7 +208,7 @@ final class ProxyFlags {
         }
     }
 
-    /** Where the proxy registers itself for resolvers, if it is to (GP-19). */
+    /** Returns the registration settings, or empty if {@code --resolver-prefix} is not set. */
     private Optional<ProxyConfig.Registry> registry() {
         String prefix = text("resolver-prefix");
         long ttl = values.getLong("resolver-ttl");
@@ -178,8 +228,7 @@ final class ProxyFlags {
 
     private void checkUnsupportedFlags() {
         if (!text(LEASING).isEmpty()) {
-            throw new ConfigException(
-                    "--" + LEASING + " is not supported; leave it out: all reads go to members");
+            throw new ConfigException("--" + LEASING + " is not supported; remove the flag");
         }
         if (values.getBoolean(PPROF)) {
             LOG.log(
@@ -189,7 +238,7 @@ final class ProxyFlags {
         }
     }
 
-    // ---- clients
+    // ---- listener
 
     private TlsPolicy tlsPolicy() {
         String minVersion = text("tls-min-version");
@@ -225,7 +274,7 @@ final class ProxyFlags {
             throw new ConfigException(
                     "--metrics-addr "
                             + text("metrics-addr")
-                            + " needs a certificate: give --cert-file and --key-file, or"
+                            + " requires a certificate; set --cert-file and --key-file, or"
                             + " --auto-tls");
         }
         return new ProxyConfig.ListenerConfig(
@@ -278,7 +327,7 @@ final class ProxyFlags {
                 false);
     }
 
-    // ---- the cluster
+    // ---- upstream
 
     private ClientConfig clientConfig() throws IOException, GeneralSecurityException {
         ClientConfig config =
@@ -293,7 +342,7 @@ final class ProxyFlags {
                                 limit("max-recv-bytes", Integer.MAX_VALUE));
         Optional<ClientTlsConfig> tls = memberTls();
         if (tls.isPresent()) {
-            // Read now, so that a mistake ends the start and not the first call.
+            // Load the files now, so that an error fails the start rather than the first RPC.
             tls.get().context();
             config = config.withTls(tls.get());
         }
@@ -309,10 +358,9 @@ final class ProxyFlags {
             }
             if (!values.isSet("endpoints")) {
                 throw new ConfigException(
-                        "no SRV record of "
-                                + domain
-                                + " is secure; accept the others with --insecure-discovery, or"
-                                + " name members with --endpoints");
+                        domain
+                                + " has no secure SRV records; use --insecure-discovery to accept"
+                                + " insecure ones, or set --endpoints");
             }
         }
         return values.getList("endpoints").stream()
@@ -321,7 +369,10 @@ final class ProxyFlags {
                 .toList();
     }
 
-    /** What DNS tells of the members; without TLS only where that is wanted. */
+    /**
+     * Returns the endpoints in the domain's SRV records. Those without TLS require {@code
+     * --insecure-discovery}.
+     */
     private List<String> discover(String domain) throws DnsException {
         List<String> endpoints =
                 DnsResolver.SYSTEM
@@ -364,7 +415,10 @@ final class ProxyFlags {
                 new ClientTlsConfig(trustedCa, certificate, key, skipVerify, Optional.empty()));
     }
 
-    /** Members would take all clients without a token for the user of that name (GP-12). */
+    /**
+     * Rejects a client certificate with a Common Name, because members would authenticate every
+     * anonymous client of the proxy as that user.
+     */
     private static void rejectCommonName(Path certificate)
             throws IOException, GeneralSecurityException {
         try (InputStream in = Files.newInputStream(certificate)) {
@@ -378,7 +432,8 @@ final class ProxyFlags {
                                 + name.get()
                                 + "): "
                                 + certificate
-                                + "; members would take every client of the proxy for that user");
+                                + "; members would authenticate every client of the proxy as that"
+                                + " user");
             }
         }
     }

@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The services of the API as the proxy has them: what has no handler of its own goes to a member as
- * it is, bytes in and bytes out, and so does the answer with its code.
+ * Builds the proxy's gRPC services. A method without its own handler is forwarded to a member as
+ * raw bytes, and the response and status are returned unchanged.
  */
 final class ProxyServices {
     private static final List<ServiceDescriptor> SERVICES =
@@ -49,19 +49,19 @@ final class ProxyServices {
         this.namespace = namespace;
     }
 
-    /** How members answer a method, with the keys as clients see them. */
+    /** Returns a call that forwards a unary method to the cluster, with namespace translation. */
     UnaryCall upstreamCall(MethodDescriptor<?, ?> method) {
         return namespace.translationFor(method).decorate(upstream.unaryCall(method));
     }
 
-    /** Serves a method with one request and one answer in another way. */
+    /** Overrides the handler of a unary method. */
     ProxyServices override(MethodDescriptor<?, ?> method, UnaryCall call) {
         return override(
                 ServerMethodDefinition.create(
                         RawMarshaller.forMethod(method), new UnaryHandler(call)));
     }
 
-    /** Serves a method in another way. */
+    /** Overrides the handler of a method. */
     ProxyServices override(ServerMethodDefinition<?, ?> definition) {
         overrides.put(definition.getMethodDescriptor().getFullMethodName(), definition);
         return this;

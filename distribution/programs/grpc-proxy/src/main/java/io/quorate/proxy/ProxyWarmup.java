@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A short life of a real proxy, for the start-up cache of {@code bin/etcd}: with what the JVM keeps
- * of it, a proxy is as fast after seconds as it was after half a minute without.
+ * The proxy's part of the training run for the AOT cache of {@code bin/etcd}. With the cache, a
+ * proxy reaches full speed in seconds instead of half a minute.
  */
 public final class ProxyWarmup {
     private static final int WATCHES = 50;
@@ -19,9 +19,9 @@ public final class ProxyWarmup {
     private ProxyWarmup() {}
 
     /**
-     * Forwards some calls, and events to many watches of a key.
+     * Starts a proxy, forwards some RPCs, and fans events out to many watches on one key.
      *
-     * @param member the address of one that serves
+     * @param member the address of a running member
      */
     public static void run(String member) throws Exception {
         List<String> flags =

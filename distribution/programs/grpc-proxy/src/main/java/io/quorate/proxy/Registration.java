@@ -28,9 +28,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Where the proxies of a cluster are, as clients are told when they ask for its members (GP-10): so
- * they stay behind the proxies. Each proxy writes its own address under a common prefix, in the
- * form of etcd's gRPC naming, on a lease that ends with it (GP-09).
+ * Registers this proxy and serves MemberList with the registered proxies, so that clients that sync
+ * their endpoints keep using proxies. Each proxy stores its address under a shared prefix, in the
+ * format of etcd's gRPC naming, attached to a lease.
  */
 final class Registration implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
@@ -44,11 +44,13 @@ final class Registration implements AutoCloseable {
     private final Optional<Thread> registrationThread;
 
     /**
-     * @param client for the lease
-     * @param range reads keys as the proxy's clients see them
-     * @param put writes them
-     * @param address that clients can reach
-     * @param host name of this machine
+     * Starts registering in the background if a registry is configured.
+     *
+     * @param client grants and renews the lease
+     * @param range reads keys within the proxy's namespace
+     * @param put writes keys within the proxy's namespace
+     * @param address the advertised address
+     * @param host this machine's host name
      */
     Registration(
             Client client,
@@ -67,7 +69,7 @@ final class Registration implements AutoCloseable {
                         Thread.ofVirtual().name("register").start(() -> register(settings)));
     }
 
-    /** Answers a request for the members: the proxies that are registered, or at least this one. */
+    /** Handles MemberList: returns the registered proxies, or only this one if there are none. */
     byte[] memberList(byte[] request, CallerMetadata caller) {
         List<Member> proxies =
                 registry.map(settings -> registeredProxies(settings, caller)).orElse(List.of());
@@ -92,7 +94,7 @@ final class Registration implements AutoCloseable {
         return members;
     }
 
-    /** Empty for what somebody else has written there. */
+    /** Parses a registration, or returns empty if the value is not one. */
     static Optional<Member> parseEndpoint(String json) {
         try {
             if (JsonReader.parse(json) instanceof Map<?, ?> endpoint
@@ -106,12 +108,12 @@ final class Registration implements AutoCloseable {
                 return Optional.of(member.build());
             }
         } catch (IllegalArgumentException e) {
-            LOG.log(Level.DEBUG, "no endpoint: " + json, e);
+            LOG.log(Level.DEBUG, "ignoring malformed endpoint registration: " + json, e);
         }
         return Optional.empty();
     }
 
-    // ---- this proxy
+    // ---- registering this proxy
 
     private void register(Registry settings) {
         try {
@@ -120,11 +122,11 @@ final class Registration implements AutoCloseable {
                 Thread.sleep(RETRY_MILLIS);
             }
         } catch (InterruptedException closed) {
-            // The proxy ends.
+            // The proxy is shutting down.
         }
     }
 
-    /** Returns when the lease has ended, or could not be had. */
+    /** Registers this proxy and blocks until the lease is lost or registration fails. */
     private void registerOnce(Registry settings) throws InterruptedException {
         String address = self.getClientURLs(0);
         try {
@@ -146,7 +148,7 @@ final class Registration implements AutoCloseable {
         } catch (StatusRuntimeException | CompletionException e) {
             LOG.log(
                     Level.WARNING,
-                    "this proxy is not registered; trying again",
+                    "failed to register proxy endpoint; retrying",
                     LogFields.of("addr", address, "error", String.valueOf(e.getMessage())));
         }
     }
@@ -157,7 +159,7 @@ final class Registration implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new CompletionException(e.getCause());
         } catch (InterruptedException e) {
-            // Clients are not to be sent to a proxy that has gone.
+            // Deregister now, so that clients are not directed to a stopped proxy.
             client.leases().revoke(lease);
             throw e;
         }
@@ -182,7 +184,7 @@ final class Registration implements AutoCloseable {
                 .toString();
     }
 
-    /** Takes this proxy off the list, within a moment if the cluster answers. */
+    /** Deregisters this proxy, waiting at most one second for the cluster. */
     @Override
     public void close() {
         registrationThread.ifPresent(thread -> {

@@ -14,9 +14,8 @@ import io.quorate.proxy.upstream.Upstream;
 import java.util.function.UnaryOperator;
 
 /**
- * Passes on a stream as it comes, each with a stream of its own to a member. A side that does not
- * read holds up the other one: there is one message on its way in each direction, beside what the
- * windows of the two connections hold.
+ * Forwards a streaming RPC over its own upstream stream. Backpressure propagates in both
+ * directions: apart from the HTTP/2 flow-control windows, one message per direction is in flight.
  */
 final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
     private final Upstream upstream;
@@ -42,7 +41,7 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
         return new RequestListener(client, member, translation.request());
     }
 
-    /** From the client to the member. Sending waits while the member does not read. */
+    /** Forwards requests to the member. Sending blocks while the member does not read. */
     private static final class RequestListener extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> client;
         private final ClientCall<byte[], byte[]> member;
@@ -70,11 +69,11 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
 
         @Override
         public void onCancel() {
-            member.cancel("the client has gone", null);
+            member.cancel("the client canceled the call", null);
         }
     }
 
-    /** From the member to the client. Sending waits while the client does not read. */
+    /** Forwards responses to the client. Sending blocks while the client does not read. */
     private static final class ResponseListener extends ClientCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> client;
         private final ClientCall<byte[], byte[]> member;

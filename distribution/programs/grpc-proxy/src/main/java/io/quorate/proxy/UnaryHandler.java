@@ -9,12 +9,12 @@ import io.quorate.api.http.http2.SendBatch;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.UnaryCall;
 
-/** Serves a method with one request and one answer; the thread of the call waits for it. */
+/** Serves a unary method by blocking the call's thread on a {@link UnaryCall}. */
 record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byte[]> {
     @Override
     public ServerCall.Listener<byte[]> startCall(
             ServerCall<byte[], byte[]> call, Metadata headers) {
-        // A second one would be a mistake of the client's, which has to be noticed.
+        // Request two messages in order to detect a client that sends more than one.
         call.request(2);
         return new ServerCall.Listener<>() {
             private byte[] request;
@@ -33,7 +33,7 @@ record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byt
                 } else {
                     call.close(
                             Status.INTERNAL.withDescription(
-                                    requestCount + " requests in a call that takes one"),
+                                    "expected one request in a unary call, got " + requestCount),
                             new Metadata());
                 }
             }

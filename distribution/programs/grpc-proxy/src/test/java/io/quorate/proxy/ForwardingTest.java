@@ -37,7 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** Calls that the proxy passes on, and its pages. */
+/** Tests forwarded RPCs and the HTTP endpoints. */
 @Timeout(120)
 final class ForwardingTest {
     private static TestMember member;
@@ -79,7 +79,7 @@ final class ForwardingTest {
         assertEquals(member.revision(), client.maintenance().status().getHeader().getRevision());
     }
 
-    /** The original has no RangeStream (GP-16). */
+    /** etcd's proxy does not support RangeStream. */
     @Test
     @Tag("GP-16")
     @Tag("KV-31")
@@ -104,7 +104,7 @@ final class ForwardingTest {
         Files.delete(file);
     }
 
-    /** Only a member can know that. The original does not pass on promotions. */
+    /** Only a member can return this error. etcd's proxy does not forward MemberPromote. */
     @Test
     @Tag("GP-11")
     void forwardsMemberUpdateAndPromote() {
@@ -114,7 +114,7 @@ final class ForwardingTest {
         assertFails(Status.Code.NOT_FOUND, unknown, () -> client.cluster().promote(4711));
     }
 
-    /** The original turns these into UNKNOWN. */
+    /** etcd's proxy converts these codes to UNKNOWN. */
     @Test
     void preservesErrorCodes() {
         var future = RangeRequest.newBuilder().setKey(Keys.of("a")).setRevision(1_000_000);
@@ -150,14 +150,16 @@ final class ForwardingTest {
                             timedClient.call(
                                     LockGrpc.getLockMethod(), lock, RetryPolicy.NON_IDEMPOTENT));
         }
-        // The member has given up too: it takes back the waiter's place.
-        TestMember.await("one holder", () -> client.kv().prefix("held/").size() == 1);
+        // The member has also canceled the request and deleted the waiter's key.
+        TestMember.await(
+                "only the lock holder's key remains",
+                () -> client.kv().prefix("held/").size() == 1);
     }
 
     @Test
     @Tag("GP-14")
     void servesMemberMetricsProxyMetricsAndHealth() throws IOException {
-        assertEquals("of_a_member 1\n", httpGet("/metrics"));
+        assertEquals("member_metric 1\n", httpGet("/metrics"));
         assertTrue(
                 httpGet("/proxy/metrics").contains("etcd_grpc_proxy_events_coalescing_total 0\n"));
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet("/health"));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 
 import java.util.List;
 
-/** Each client of the proxy is the user that it says it is (GP-12). */
+/** Tests that each client of the proxy acts with its own credentials. */
 @Timeout(120)
 final class ProxyAuthTest {
     private static TestMember member;
@@ -123,7 +123,7 @@ final class ProxyAuthTest {
         assertEquals(Status.Code.PERMISSION_DENIED, status.getCode());
     }
 
-    /** A user who may see a range shares the watch there is; one who may not gets nothing of it. */
+    /** Users with read permission share one upstream watch; a user without it gets no events. */
     @Test
     @Tag("GP-04")
     @Tag("GP-12")
@@ -140,12 +140,13 @@ final class ProxyAuthTest {
             bobWatch.expect(
                     "-1 created canceled @0: rpc error: code = PermissionDenied desc ="
                             + " etcdserver: permission denied");
-            TestMember.await("one watch", () -> member.watcherCount() == 1);
-            TestMember.await("one stream", () -> member.watchStreamCount() == 1);
+            TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
+            TestMember.await(
+                    "the member has one watch stream", () -> member.watchStreamCount() == 1);
             root.kv().put("secret/b", "2");
             aliceWatch.expect("0 @1: secret/b=2 (1)");
             annWatch.expect("0 @1: secret/b=2 (1)");
-            // The watch goes on when the one with whose token it was made has gone.
+            // The shared watch survives when the user whose token created it cancels.
             aliceWatch.cancel(0);
             aliceWatch.expect("0 canceled @1");
             root.kv().put("secret/b", "3");

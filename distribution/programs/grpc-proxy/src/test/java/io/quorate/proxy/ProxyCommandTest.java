@@ -31,12 +31,12 @@ import java.util.Optional;
 
 import javax.net.ssl.HttpsURLConnection;
 
-/** {@code etcd grpc-proxy start}: what its flags make, and what they are refused with. */
+/** Tests the flag handling of {@code etcd grpc-proxy start}. */
 @Timeout(120)
 final class ProxyCommandTest {
     private static final String DNS_SERVER_PROPERTY = "java.naming.provider.url";
 
-    /** Of a user, and good for a hundred years. */
+    /** A certificate with CN=alice that is valid for 100 years. */
     private static final String CERTIFICATE_WITH_COMMON_NAME =
             """
             -----BEGIN CERTIFICATE-----
@@ -81,7 +81,7 @@ final class ProxyCommandTest {
                 "--cert-file=c | KeyFile and CertFile must both be present[key: , cert: c]",
                 "--cacert=/none | open /none: no such file or directory",
                 "--experimental-leasing-prefix=p | --experimental-leasing-prefix is not supported;"
-                        + " leave it out: all reads go to members",
+                        + " remove the flag",
                 "--bogus | Error: unknown flag: --bogus",
             })
     void invalidFlagsAreRejectedWithEtcdMessages(String flags, String error) {
@@ -108,8 +108,8 @@ final class ProxyCommandTest {
         try (FakeNameServer server = new FakeNameServer(records)) {
             System.setProperty(DNS_SERVER_PROPERTY, "dns://127.0.0.1:" + server.port());
             assertEquals(
-                    "no SRV record of example.test is secure; accept the others with"
-                            + " --insecure-discovery, or name members with --endpoints",
+                    "example.test has no secure SRV records; use --insecure-discovery to accept"
+                            + " insecure ones, or set --endpoints",
                     startupError("--discovery-srv=example.test"));
             ProxyConfig config =
                     parseConfig("--discovery-srv=example.test", "--insecure-discovery");
@@ -140,7 +140,7 @@ final class ProxyCommandTest {
         assertEquals(Optional.of(new ProxyConfig.Registry("p", 60)), config.registry());
     }
 
-    /** TLS between the client and the first proxy, and between that and the second. */
+    /** One proxy serves TLS, both to a client and to a second proxy in front of it. */
     @Test
     @Tag("GP-01")
     @Tag("GP-13")
@@ -176,7 +176,7 @@ final class ProxyCommandTest {
         }
     }
 
-    /** By HTTP/1.1, as {@code curl --http1.1}. */
+    /** Fetches a URL over HTTP/1.1, like {@code curl --http1.1}. */
     private static String httpsGet(String url, Path trusted) throws Exception {
         var connection = (HttpsURLConnection) URI.create(url).toURL().openConnection();
         connection.setSSLSocketFactory(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import java.net.InetAddress;
 import java.util.List;
 
-/** Proxies that clients find by asking any of them for the members. */
+/** Tests proxy discovery through MemberList. */
 @Timeout(120)
 final class RegistrationTest {
     private static List<String> urls(Client client) {
@@ -36,11 +36,11 @@ final class RegistrationTest {
                 Client client = TestMember.client(first.address().text())) {
             try (GrpcProxy second =
                     TestProxies.startRegistered("two:2", ClientConfig.of(listener.endpoint()))) {
-                TestMember.await("two proxies", () -> urls(client).size() == 2);
+                TestMember.await("both proxies are registered", () -> urls(client).size() == 2);
                 assertEquals(List.of("one:1", "two:2"), urls(client));
                 assertEquals(second.address().port(), second.address().port());
             }
-            // It has taken itself off the list; etcd's own stays there until its lease ends.
+            // The closed proxy has deregistered; etcd's proxy stays listed until its lease expires.
             assertEquals(List.of("one:1"), urls(client));
             String host = InetAddress.getLocalHost().getHostName();
             Member remaining = client.cluster().list(true).getMembers(0);

@@ -31,8 +31,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * A member in this process, in memory. It is reached by {@link ClientListener}s: addresses that a
- * test can shut while the member goes on, as if another member of the same cluster had the others.
+ * An in-process member with in-memory storage. It can have several {@link ClientListener}s, each of
+ * which a test can close to simulate the failure of one member of a cluster.
  */
 public final class TestMember implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 60;
@@ -72,7 +72,7 @@ public final class TestMember implements AutoCloseable {
                         rpcMetrics);
     }
 
-    /** Calls of a method that were ever begun. */
+    /** Returns the number of RPCs of this method that the member has received. */
     public double startedRpcs(String method) {
         StringBuilder text = new StringBuilder();
         try {
@@ -88,12 +88,12 @@ public final class TestMember implements AutoCloseable {
                 .sum();
     }
 
-    /** Watches that the member has now, of all clients. */
+    /** Returns the current number of watches on the member. */
     public int watcherCount() {
         return node.state().watches().watcherCount();
     }
 
-    /** Watch streams that the member has now. */
+    /** Returns the current number of watch streams on the member. */
     int watchStreamCount() {
         return node.state().watches().streamCount();
     }
@@ -117,7 +117,7 @@ public final class TestMember implements AutoCloseable {
     public static void await(String description, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "it never came to be: " + description);
+            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting until " + description);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
@@ -128,7 +128,7 @@ public final class TestMember implements AutoCloseable {
         node.close();
     }
 
-    /** An address of the member. */
+    /** A client endpoint of the member. */
     public static final class ClientListener implements AutoCloseable {
         private final AtomicReference<GrpcEndpoint> mount = new AtomicReference<>();
         private final HttpListener listener;
@@ -141,7 +141,7 @@ public final class TestMember implements AutoCloseable {
                                     .get(
                                             "/metrics",
                                             (request, response) ->
-                                                    response.send("of_a_member 1\n")),
+                                                    response.send("member_metric 1\n")),
                             Optional.empty(),
                             false,
                             web ->
@@ -161,7 +161,7 @@ public final class TestMember implements AutoCloseable {
             return mount.get().connectionCount();
         }
 
-        /** As if the member had been killed: connections end at once, new ones are refused. */
+        /** Simulates a crash: closes all connections immediately and refuses new ones. */
         @Override
         public void close() {
             mount.get().close();

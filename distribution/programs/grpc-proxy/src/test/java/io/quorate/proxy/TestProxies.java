@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Proxies in this process, on ports that the system chooses. */
+/** Starts in-process proxies on ephemeral ports. */
 public final class TestProxies {
     private TestProxies() {}
 
@@ -24,7 +24,7 @@ public final class TestProxies {
                 Optional.empty());
     }
 
-    /** One whose clients have a part of the keys to themselves. */
+    /** Starts a proxy whose clients are confined to a key prefix. */
     public static GrpcProxy startWithNamespace(String prefix, ClientConfig cluster) {
         return GrpcProxy.start(
                 new ProxyConfig(
@@ -34,7 +34,7 @@ public final class TestProxies {
                         Optional.empty()));
     }
 
-    /** One that registers for others. */
+    /** Starts a proxy that registers its address under {@code proxies/}. */
     static GrpcProxy startRegistered(String address, ClientConfig cluster) {
         return GrpcProxy.start(
                 new ProxyConfig(

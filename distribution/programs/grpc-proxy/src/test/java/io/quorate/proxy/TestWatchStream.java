@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A watch call of a client, whose answers are read as lines of text. Revisions are counted from the
- * one that the store had when the call began.
+ * A client's watch stream that formats responses as text for assertions. Revisions are relative to
+ * the store's revision at the start of the test.
  */
 public final class TestWatchStream implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -35,7 +35,7 @@ public final class TestWatchStream implements AutoCloseable {
         this.call = client.open(WatchGrpc.getWatchMethod(), TIMEOUT);
     }
 
-    /** The revision as the store counts. */
+    /** Converts a relative revision to a store revision. */
     long absolute(long revision) {
         return baseRevision + revision;
     }
@@ -44,7 +44,7 @@ public final class TestWatchStream implements AutoCloseable {
         return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     }
 
-    /** All keys that begin so. */
+    /** Returns a request for all keys with this prefix. */
     public static WatchCreateRequest.Builder prefix(String prefix) {
         ByteString key = ByteString.copyFromUtf8(prefix);
         return WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(Keys.prefixEnd(key));
@@ -73,14 +73,14 @@ public final class TestWatchStream implements AutoCloseable {
         return call.next().orElseThrow();
     }
 
-    /** The next answers, such as {@code 0 created @1} or {@code 0 @2: a=1 (2)}. */
+    /** Asserts the next responses, such as {@code 0 created @1} or {@code 0 @2: a=1 (2)}. */
     public void expect(String... expected) {
         for (String line : expected) {
             assertEquals(line, format(next()));
         }
     }
 
-    /** The revisions of the next events, whatever answers they come in. */
+    /** Returns the revisions of the next events, however they are batched into responses. */
     public List<Long> revisions(int events) {
         List<Long> revisions = new ArrayList<>();
         while (revisions.size() < events) {
@@ -101,7 +101,7 @@ public final class TestWatchStream implements AutoCloseable {
         if (response.getCompactRevision() != 0) {
             text += " compacted " + (response.getCompactRevision() - baseRevision);
         }
-        // A compacted watch is told no revision.
+        // The response for a compacted watch has no header revision.
         long revision = response.getHeader().getRevision();
         text += revision == 0 ? "" : " @" + (revision - baseRevision);
         if (response.getFragment()) {

@@ -16,6 +16,7 @@ import org.eclipse.aether.transfer.AbstractTransferListener;
 import org.eclipse.aether.transfer.TransferCancelledException;
 import org.eclipse.aether.transfer.TransferEvent;
 import org.eclipse.aether.util.filter.DependencyFilterUtils;
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,27 +25,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds an artifact and all that it needs at run time, as Maven does: with the user's settings,
- * mirrors and local repository. On the class path of a loader of its own, for it brings libraries
- * in packages that modules of the server have too.
+ * Resolves an artifact and its runtime dependencies with Maven Resolver, honoring the user's
+ * settings, mirrors and local repository.
+ *
+ * <p>Runs in an isolated class loader, because its libraries have packages that also exist in
+ * modules of the server.
  */
 public final class MavenArtifacts {
     private MavenArtifacts() {}
 
     /**
-     * Fetches what is not in the local repository. A file whose checksum is missing or wrong is
-     * refused.
+     * Resolves an artifact, downloading whatever is missing from the local repository. Files with a
+     * missing or wrong checksum are rejected.
      *
      * @param coordinates {@code group:artifact:version}
-     * @param repositories URLs that are asked before those of the settings; may be empty
-     * @param quarantine for a caller that checks every jar against a checksum of its own: a
-     *     directory to use in place of the user's local repository, which must not receive
-     *     unverified files. If null, neither plain HTTP nor redirects are used (the resolver would
-     *     follow one to plain HTTP)
-     * @return the jars, that of the artifact first
-     * @throws IOException when something is not there or not sound; the message says what
+     * @param repositories URLs searched before the repositories of the user's settings; may be
+     *     empty
+     * @param quarantine a directory to use instead of the user's local repository, which must not
+     *     receive unverified files; only for callers that verify every jar against their own
+     *     checksums. If null, plain HTTP and redirects are disabled (the resolver would follow a
+     *     redirect to plain HTTP)
+     * @return the jars, starting with the artifact itself
+     * @throws IOException if an artifact is missing or fails verification
      */
-    public static List<Path> resolve(String coordinates, List<String> repositories, Path quarantine)
+    public static List<Path> resolve(
+            String coordinates, List<String> repositories, @Nullable Path quarantine)
             throws IOException {
         boolean verified = quarantine != null;
         ContextOverrides overrides =
@@ -79,7 +84,7 @@ public final class MavenArtifacts {
         }
     }
 
-    /** The resolver's own message names the artifact; the reason is in the innermost cause. */
+    /** Appends the root cause, because the resolver's own message only names the artifact. */
     private static String describe(Exception failure, boolean verified) {
         Throwable root = failure;
         while (root.getCause() != null) root = root.getCause();
@@ -87,11 +92,14 @@ public final class MavenArtifacts {
         String reason = String.valueOf(root.getMessage());
         if (!message.contains(reason)) message += ": " + reason;
         return !verified && reason.contains("status code: 30")
-                ? message + "; a repository that redirects needs --sha256"
+                ? message + "; a repository that redirects requires --sha256"
                 : message;
     }
 
-    /** Sees every repository in use, including mirrors and those that a POM declares. */
+    /**
+     * Rejects plain HTTP for every repository in use, including mirrors and those declared in a
+     * POM.
+     */
     private static final class RejectPlainHttp extends AbstractTransferListener {
         @Override
         public void transferInitiated(TransferEvent event) throws TransferCancelledException {
@@ -99,8 +107,8 @@ public final class MavenArtifacts {
             if (url.regionMatches(true, 0, "http:", 0, "http:".length())) {
                 throw new TransferCancelledException(
                         url
-                                + " is plain HTTP; give --sha256 with the checksums of all jars, or"
-                                + " use https");
+                                + " uses plain HTTP; pass --sha256 with the checksums of all jars,"
+                                + " or use https");
             }
         }
     }

@@ -16,15 +16,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The file {@code SHA256SUMS} in the folder of an installed plugin, as {@code sha256sum --check}
- * reads it.
+ * Writes and verifies the {@code SHA256SUMS} file of an installed plugin, in the format of {@code
+ * sha256sum --check}.
  */
 final class Checksums {
     private static final String FILE = "SHA256SUMS";
 
     private Checksums() {}
 
-    /** SHA-256 in hexadecimal digits. */
+    /** Returns the SHA-256 digest of a file in hexadecimal. */
     static String sha256(Path file) throws IOException {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -33,22 +33,24 @@ final class Checksums {
             }
             return HexFormat.of().formatHex(digest.digest());
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JVM has SHA-256", e);
+            throw new AssertionError("SHA-256 is required on every JVM", e);
         }
     }
 
     /**
-     * @param expected digits, perhaps followed by the file's name
-     * @throws IOException when the file has another sum
+     * Checks the digest of a file.
+     *
+     * @param expected the hexadecimal digest, optionally followed by a file name
+     * @throws IOException if the digest differs
      */
     static void requireMatch(Path file, String expected, String source) throws IOException {
         String expectedHex = expected.strip().replaceAll("\\s.*", "").toLowerCase(Locale.ROOT);
         String actual = sha256(file);
         if (actual.equals(expectedHex)) return;
         throw new IOException(
-                "%s has the SHA-256 %s, but %s was expected; nothing was installed"
+                "checksum mismatch for %s: SHA-256 is %s, expected %s; nothing was installed"
                         .formatted(
-                                source, actual, expectedHex.isEmpty() ? "another" : expectedHex));
+                                source, actual, expectedHex.isEmpty() ? "(empty)" : expectedHex));
     }
 
     static void write(Path directory) throws IOException {
@@ -59,15 +61,17 @@ final class Checksums {
     }
 
     /**
-     * @throws IOException when files are missing, changed or new
+     * Verifies a plugin directory against its checksum file.
+     *
+     * @throws IOException if a file is missing, modified or unexpected
      */
     static void verify(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
         if (!Files.exists(file)) {
             throw new IOException(
                     directory
-                            + " was not installed by etcd plugins install, so there is nothing to"
-                            + " compare it with");
+                            + " has no checksums because it was not installed by etcd plugins"
+                            + " install");
         }
         Map<String, String> expected = new TreeMap<>();
         for (String line : Files.readAllLines(file)) {
@@ -81,7 +85,7 @@ final class Checksums {
             else if (!actual.get(name).equals(sum)) problems.add(name + " has changed");
         });
         for (String name : actual.keySet()) {
-            if (!expected.containsKey(name)) problems.add(name + " was not installed");
+            if (!expected.containsKey(name)) problems.add(name + " is unexpected");
         }
         if (problems.isEmpty()) return;
         throw new IOException(

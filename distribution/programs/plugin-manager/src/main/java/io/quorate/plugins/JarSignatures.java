@@ -15,7 +15,7 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import java.util.zip.ZipException;
 
-/** Signatures in jars, as {@code jarsigner} makes them. */
+/** Verifies jar signatures as created by {@code jarsigner}. */
 final class JarSignatures {
     private static final String SIGNATURE_FILES =
             "META-INF/(MANIFEST\\.MF|SIG-[^/]*|[^/]*\\.(SF|RSA|DSA|EC))";
@@ -23,11 +23,11 @@ final class JarSignatures {
     private JarSignatures() {}
 
     /**
-     * Reads every entry of every jar, which checks its signature if it has one.
+     * Reads every entry of every jar in a directory, which verifies the signed ones.
      *
-     * @return the names of those who signed
-     * @throws IOException for an entry that differs from what was signed, and for one without a
-     *     signature in a jar that is signed
+     * @return the subject names of the signers
+     * @throws IOException if an entry does not match its signature, or if a signed jar has an
+     *     unsigned entry
      */
     static Set<String> verify(Path directory) throws IOException {
         Set<String> signers = new TreeSet<>();
@@ -52,14 +52,14 @@ final class JarSignatures {
                 else for (CodeSigner signer : entrySigners) signers.add(name(signer));
             }
         } catch (ZipException e) {
-            throw new IOException(path.getFileName() + " is no jar: " + e.getMessage(), e);
+            throw new IOException(path.getFileName() + " is not a valid jar: " + e.getMessage(), e);
         } catch (SecurityException e) {
             throw new IOException(
-                    path.getFileName() + " is not what was signed: " + e.getMessage(), e);
+                    path.getFileName() + " failed signature verification: " + e.getMessage(), e);
         }
         if (signers.isEmpty() || unsignedEntry.isEmpty()) return signers;
         throw new IOException(
-                path.getFileName() + " is signed, but not its entry " + unsignedEntry);
+                path.getFileName() + " is signed but contains the unsigned entry " + unsignedEntry);
     }
 
     private static String name(CodeSigner signer) {

@@ -17,10 +17,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The directory with a folder for each plugin. A plugin comes and goes by one rename, so whoever
- * looks finds it whole or not at all, whenever the process or the machine stops. What is on its way
- * has a name that begins with a dot, which the server does not look at; the next change clears away
- * what an aborted one left.
+ * The plugin directory, which has one subdirectory per plugin.
+ *
+ * <p>Each install or removal takes effect with one atomic rename, so a plugin is never partially
+ * visible, even after a crash. Staging directories have names that start with a dot, which the
+ * server ignores. The next operation deletes whatever an interrupted one left behind.
  */
 final class PluginDirectory {
     private static final String INSTALL_STAGING = ".coming";
@@ -33,13 +34,13 @@ final class PluginDirectory {
     }
 
     /**
-     * What an installation brought.
+     * The result of an installation.
      *
-     * @param signers of its jars; empty when none is signed
+     * @param signers the signers of the jars; empty if none is signed
      */
     record Installed(Path path, List<PluginInfo> plugins, Set<String> signers) {}
 
-    /** Names of the folders of plugins. */
+    /** Returns the names of the plugin subdirectories, sorted. */
     List<String> names() throws IOException {
         if (!Files.isDirectory(directory)) return List.of();
         try (Stream<Path> entries = Files.list(directory)) {
@@ -52,12 +53,13 @@ final class PluginDirectory {
     }
 
     /**
-     * Fetches a plugin, tries it on this server, and only then puts it in its place.
+     * Fetches a plugin, checks that this server can load it, and then moves it into place.
      *
-     * @param nameOrEmpty of its folder; empty for the plugin's own
-     * @throws IOException when it cannot be fetched, or something is not sound
-     * @throws io.quorate.api.http.server.ConfigException for jars that are no plugin for this
-     *     server
+     * @param nameOrEmpty the name of the subdirectory; empty to use the plugin's name
+     * @throws IOException if the plugin cannot be fetched, fails verification or is already
+     *     installed
+     * @throws io.quorate.api.http.server.ConfigException if the jars are not a valid plugin for
+     *     this server
      */
     Installed install(PluginSource source, String nameOrEmpty) throws IOException {
         DurableFiles.createDirectories(directory);
@@ -70,7 +72,7 @@ final class PluginDirectory {
             Path target = resolve(name);
             if (Files.exists(target)) {
                 throw new IOException(
-                        target + " is there already; etcd plugins remove " + name + " first");
+                        target + " already exists; run etcd plugins remove " + name + " first");
             }
             rejectDuplicates(plugins);
             Checksums.write(stage);
@@ -79,7 +81,10 @@ final class PluginDirectory {
         }
     }
 
-    /** What the stage has beyond the server's own plugins; the registry refuses what is unfit. */
+    /**
+     * Loads the staged jars and returns the plugins that they provide. The registry rejects
+     * incompatible ones.
+     */
     private static List<PluginInfo> stagedPlugins(Path root, Path stage) {
         return PluginRegistry.load(Optional.of(root)).list().stream()
                 .filter(plugin -> Path.of(plugin.location()).startsWith(stage))
@@ -92,20 +97,22 @@ final class PluginDirectory {
                 boolean sameKind = kind(plugin).equals(kind(installed));
                 if (!sameKind || !plugin.name().equals(installed.name())) continue;
                 throw new IOException(
-                        "a %s plugin \"%s\" is there already, in %s; remove it first"
+                        "a %s plugin \"%s\" is already installed in %s; remove it first"
                                 .formatted(
                                         kind(installed), installed.name(), installed.location()));
             }
         }
     }
 
-    /** Without the halves that a storage plugin holds. */
+    /** Returns the kind without the {@code (log, state)} suffix of storage plugins. */
     private static String kind(PluginInfo plugin) {
         return plugin.kind().replaceAll(" .*", "");
     }
 
     /**
-     * @throws IOException when there is no such folder, or it cannot be removed
+     * Removes a plugin.
+     *
+     * @throws IOException if it is not installed or cannot be removed
      */
     void remove(String name) throws IOException {
         Path path = requireExisting(name);
@@ -119,7 +126,9 @@ final class PluginDirectory {
     }
 
     /**
-     * @throws IOException when files differ from what was installed; the message names them
+     * Verifies the checksums and signatures of a plugin.
+     *
+     * @throws IOException if files differ from what was installed; the message names them
      */
     void verify(String name) throws IOException {
         Path path = requireExisting(name);
@@ -131,16 +140,22 @@ final class PluginDirectory {
         Path path = resolve(name);
         if (Files.isDirectory(path)) return path;
         throw new IOException(
-                "no plugin is in " + path + "; installed are: " + String.join(", ", names()));
+                "no plugin found in "
+                        + path
+                        + "; installed plugins: "
+                        + String.join(", ", names()));
     }
 
     private Path resolve(String name) throws IOException {
         if (name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) return directory.resolve(name);
         throw new IOException(
-                "\"" + name + "\" is no name for a folder; use letters, digits and dashes");
+                "invalid directory name \"" + name + "\"; use letters, digits and dashes");
     }
 
-    /** One change at a time, also among processes. */
+    /**
+     * Holds the file lock that serializes operations across processes, and owns the staging
+     * directories.
+     */
     private final class Transaction implements AutoCloseable {
         private final FileChannel file;
         private final FileLock lock;

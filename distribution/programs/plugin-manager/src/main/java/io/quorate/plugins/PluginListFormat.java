@@ -5,13 +5,13 @@ import io.quorate.engine.server.plugin.PluginRegistry.PluginInfo;
 
 import java.util.List;
 
-/** What {@code etcd plugins} prints. */
+/** Formats the output of {@code etcd plugins}. */
 final class PluginListFormat {
     private static final String COLUMN_GAP = "    ";
 
     private PluginListFormat() {}
 
-    /** An array of objects, on one line. */
+    /** Returns a JSON array of objects, on one line. */
     static String json(List<PluginInfo> plugins) {
         JsonWriter json = JsonWriter.plain().beginArray();
         for (PluginInfo plugin : plugins) {
@@ -26,7 +26,7 @@ final class PluginListFormat {
         return json.endArray() + "\n";
     }
 
-    /** A line for each plugin, in columns. */
+    /** Returns one line per plugin, in aligned columns. */
     static String columns(List<PluginInfo> plugins) {
         List<List<String>> rows = plugins.stream().map(PluginListFormat::row).toList();
         StringBuilder text = new StringBuilder();

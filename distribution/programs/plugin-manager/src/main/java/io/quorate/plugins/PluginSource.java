@@ -25,22 +25,22 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /**
- * Where a plugin comes from.
+ * The source of a plugin to install.
  *
- * @param location a path, a URL, or the coordinates of an artifact
- * @param checksum SHA-256 of the file, or for an artifact those of all its jars, comma-separated;
- *     empty for none, which rules out plain HTTP
- * @param repositories URLs of Maven repositories that are asked before others
- * @param home folder of this installation, which has the libraries that read them
+ * @param location a path, a URL or Maven coordinates
+ * @param checksum the SHA-256 of the file or, for an artifact, of each jar, comma-separated; may be
+ *     empty, which rules out plain HTTP
+ * @param repositories URLs of Maven repositories to search first
+ * @param home the installation directory, which contains the Maven Resolver libraries
  */
 record PluginSource(
         String location, String checksum, List<String> repositories, Optional<Path> home) {
     private static final String CHECKSUM_SUFFIX = ".sha256";
 
     /**
-     * Puts the jars into a folder.
+     * Copies or downloads the plugin's jars into a directory.
      *
-     * @throws IOException when they are not there, or not sound
+     * @throws IOException if they cannot be found or fail verification
      */
     void fetch(Path directory) throws IOException {
         try {
@@ -70,12 +70,14 @@ record PluginSource(
             if (!checksum.isEmpty()) checkJars(directory);
         } else {
             throw new IOException(
-                    location + " is no file, no URL with http, and no group:artifact:version");
+                    location
+                            + " is not an existing file, an HTTP(S) URL or a"
+                            + " group:artifact:version");
         }
     }
 
     private void copyAll(Path from, Path to) throws IOException {
-        if (!checksum.isEmpty()) throw new IOException("--sha256 is for a file, not for a folder");
+        if (!checksum.isEmpty()) throw new IOException("--sha256 cannot be used with a directory");
         try (Stream<Path> files = Files.list(from)) {
             for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
                 Files.copy(jar, to.resolve(jar.getFileName()));
@@ -83,7 +85,10 @@ record PluginSource(
         }
     }
 
-    /** A file of this machine may come without a sum; one that lies beside it counts. */
+    /**
+     * Verifies a local file against the given checksum or an adjacent {@code .sha256} file. Both
+     * are optional.
+     */
     private void checkFile(Path file) throws IOException {
         Path checksumLocation = file.resolveSibling(file.getFileName() + CHECKSUM_SUFFIX);
         if (!checksum.isEmpty()) Checksums.requireMatch(file, checksum, location);
@@ -92,7 +97,10 @@ record PluginSource(
         }
     }
 
-    /** Over plain HTTP the POM may have been altered too, so no jar may be without a checksum. */
+    /**
+     * Requires a listed checksum for every jar, because over plain HTTP the POM may also have been
+     * tampered with.
+     */
     private void checkJars(Path directory) throws IOException {
         List<String> expected = List.of(checksum.toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
         try (Stream<Path> jars = Files.list(directory)) {
@@ -100,7 +108,7 @@ record PluginSource(
                 String actual = Checksums.sha256(jar);
                 if (expected.contains(actual)) continue;
                 throw new IOException(
-                        "%s has the SHA-256 %s, which --sha256 does not list; nothing was installed"
+                        "%s has SHA-256 %s, which is not listed in --sha256; nothing was installed"
                                 .formatted(jar.getFileName(), actual));
             }
         }
@@ -126,11 +134,11 @@ record PluginSource(
         if (checksum.isEmpty() && !url.getScheme().equals("https")) {
             throw new IOException(
                     location
-                            + " is plain HTTP, where a checksum file proves nothing; give --sha256,"
-                            + " or use https");
+                            + " uses plain HTTP, so its checksum file cannot be trusted; pass"
+                            + " --sha256, or use https");
         }
         String name = url.getPath().replaceAll(".*/", "");
-        // NORMAL does not follow a redirect from HTTPS to HTTP.
+        // NORMAL does not follow redirects from HTTPS to HTTP.
         var redirects =
                 checksum.isEmpty() ? HttpClient.Redirect.NORMAL : HttpClient.Redirect.ALWAYS;
         try (HttpClient client =
@@ -139,7 +147,7 @@ record PluginSource(
                         .connectTimeout(Duration.ofSeconds(30))
                         .build()) {
             String expected = checksum.isEmpty() ? downloadChecksum(client, url) : checksum;
-            // Beside the folder, so that a zip does not end up among its jars.
+            // Download next to the target directory, so that a zip does not end up among the jars.
             Path file = directory.resolveSibling(".download");
             try (InputStream in = get(client, url)) {
                 Files.copy(in, file);
@@ -156,7 +164,11 @@ record PluginSource(
             return new String(in.readNBytes(1000), java.nio.charset.StandardCharsets.US_ASCII);
         } catch (IOException e) {
             throw new IOException(
-                    location + " has no checksum beside it (" + e.getMessage() + "); give --sha256",
+                    "cannot download the checksum file of "
+                            + location
+                            + " ("
+                            + e.getMessage()
+                            + "); pass --sha256",
                     e);
         }
     }
@@ -168,9 +180,9 @@ record PluginSource(
             if (response.statusCode() == 200) return response.body();
             response.body().close();
             if (response.headers().firstValue("Location").orElse("").startsWith("http:")) {
-                throw new IOException(url + " redirects to plain HTTP; give --sha256");
+                throw new IOException(url + " redirects to plain HTTP; pass --sha256");
             }
-            throw new IOException(url + " is answered with status " + response.statusCode());
+            throw new IOException(url + " returned HTTP status " + response.statusCode());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
@@ -178,15 +190,16 @@ record PluginSource(
     }
 
     /**
-     * An automatic module reads all modules there are, and so no second one of any name. Where a
-     * plugin has one, the server's own libraries serve it too, such as an API for logging.
+     * If the plugin has an automatic module, removes the jars of modules that the server already
+     * has, such as a logging API. An automatic module reads every other module, so duplicate module
+     * names would fail resolution.
      */
     private static void removeServerModules(Path directory) throws IOException {
         Set<ModuleReference> modules;
         try {
             modules = ModuleFinder.of(directory).findAll();
         } catch (FindException e) {
-            // The trial that follows says what is wrong with which jar.
+            // The subsequent trial load reports which jar is invalid.
             return;
         }
         if (modules.stream().noneMatch(module -> module.descriptor().isAutomatic())) return;
@@ -197,14 +210,14 @@ record PluginSource(
     }
 
     /**
-     * By Maven's own resolver, which is on no module path: see {@code
-     * distribution/programs/maven-resolver}.
+     * Resolves Maven coordinates with {@code distribution/programs/maven-resolver}, which is not on
+     * the module path and is loaded in an isolated class loader.
      */
     @SuppressWarnings("unchecked")
     private List<Path> resolveArtifact(Path quarantine) throws IOException {
         Path libraries = home.orElse(Path.of("")).resolve("maven");
         if (!Files.isDirectory(libraries)) {
-            throw new IOException("artifacts need the libraries of " + libraries);
+            throw new IOException("cannot resolve Maven artifacts: " + libraries + " is missing");
         }
         try (Stream<Path> jars = Files.list(libraries);
                 URLClassLoader loader =
@@ -223,7 +236,8 @@ record PluginSource(
         } catch (InvocationTargetException e) {
             throw new IOException(String.valueOf(e.getCause().getMessage()), e);
         } catch (ReflectiveOperationException e) {
-            throw new IOException("the libraries in " + libraries + " do not fit: " + e, e);
+            throw new IOException(
+                    "incompatible Maven Resolver libraries in " + libraries + ": " + e, e);
         }
     }
 
@@ -231,7 +245,7 @@ record PluginSource(
         try {
             return jar.toUri().toURL();
         } catch (IOException e) {
-            throw new AssertionError("every file has a URL", e);
+            throw new AssertionError("every path converts to a URL", e);
         }
     }
 }

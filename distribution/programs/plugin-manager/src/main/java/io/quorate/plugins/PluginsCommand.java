@@ -26,29 +26,37 @@ import java.util.Optional;
 
 import javax.net.ssl.SSLContext;
 
-/** {@code etcd plugins}. */
+/**
+ * The {@code etcd plugins} command and its subcommands {@code install}, {@code remove} and {@code
+ * verify}.
+ */
 public final class PluginsCommand {
     private static final Flag DIRECTORY =
-            Flag.string("plugins-dir", "directory of the plugins (default plugins beside lib)");
+            Flag.string(
+                    "plugins-dir",
+                    "plugin directory (default: plugins in the installation directory)");
     private static final Flag FORMAT =
             Flag.of("write-out", FlagType.STRING, "simple", "set the output format (simple, json)")
                     .withShorthand("w")
                     .withChoices("simple", "json");
     private static final Flag NAME =
-            Flag.string("name", "name of the plugin's folder (default the plugin's own name)");
+            Flag.string("name", "name of the plugin's subdirectory (default: the plugin name)");
     private static final Flag CHECKSUM =
             Flag.string(
                     "sha256",
-                    "SHA-256 of the file in hexadecimal; for an artifact, of each jar,"
-                            + " comma-separated");
+                    "expected SHA-256 of the file in hexadecimal; for a Maven artifact, one per"
+                            + " jar, comma-separated");
     private static final Flag REPOSITORIES =
-            Flag.of("repository", FlagType.STRINGS, "", "Maven repositories to ask first");
+            Flag.of("repository", FlagType.STRINGS, "", "Maven repositories to search first");
 
     private final Optional<Path> home;
     private final Terminal terminal;
 
     /**
-     * @param home folder of the installation, whose {@code plugins} is the default
+     * Creates the command.
+     *
+     * @param home the installation directory, whose {@code plugins} subdirectory is the default
+     *     plugin directory
      */
     public PluginsCommand(Optional<Path> home, Terminal terminal) {
         this.home = home;
@@ -56,31 +64,32 @@ public final class PluginsCommand {
     }
 
     /**
-     * Runs one command.
+     * Runs the command.
      *
-     * @param arguments from {@code plugins} on
+     * @param arguments the command line, starting with {@code plugins}
      * @return the exit code
      */
     public int run(List<String> arguments) {
         Command install =
                 Command.leaf(
                                 "install <file | URL | group:artifact:version>",
-                                "Installs a plugin with all that it needs, or nothing",
+                                "Installs a plugin and its dependencies atomically",
                                 reportingErrors(this::install),
                                 NAME,
                                 CHECKSUM,
                                 REPOSITORIES)
                         .withDescription(
-                                "Installs a plugin with all that it needs, or nothing.\n\n"
-                                        + "A file is a jar, a zip of jars, or a folder of jars. A URL"
-                                        + " needs its checksum:\n"
-                                        + "by --sha256 or, over HTTPS only, in a file beside it whose"
-                                        + " name ends in .sha256.");
+                                "Installs a plugin and its dependencies atomically.\n\n"
+                                        + "A file can be a jar, a zip of jars or a directory of jars. A"
+                                        + " URL requires a checksum:\n"
+                                        + "pass --sha256 or, over HTTPS only, publish it at the same"
+                                        + " URL plus .sha256.");
         Command plugins =
                 new Command(
                         "plugins [command]",
-                        "Lists plugins, installs and removes them",
-                        "Lists the plugins of this installation; the commands change them.",
+                        "Lists, installs and removes plugins",
+                        "Lists the installed plugins. The subcommands install, remove and verify"
+                                + " them.",
                         "",
                         "",
                         List.of(FORMAT),
@@ -89,11 +98,11 @@ public final class PluginsCommand {
                                 install,
                                 Command.leaf(
                                         "remove <name>",
-                                        "Removes a plugin that was installed",
+                                        "Removes an installed plugin",
                                         reportingErrors(this::remove)),
                                 Command.leaf(
                                         "verify [name]",
-                                        "Compares installed plugins with their checksums",
+                                        "Verifies installed plugins against their checksums",
                                         reportingErrors(this::verify))),
                         List.of(),
                         Optional.of(reportingErrors(this::list)));
@@ -108,7 +117,7 @@ public final class PluginsCommand {
         return etcd.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
     }
 
-    /** An action that may fail with words for the user. */
+    /** An action whose failure message is shown to the user. */
     private interface Task {
         void run(Invocation invocation) throws IOException;
     }
@@ -126,9 +135,13 @@ public final class PluginsCommand {
         };
     }
 
-    /** Makes downloads, also those of Maven's resolver, trust the roots of the operating system. */
+    /**
+     * Makes downloads, including those of Maven Resolver, trust the operating system's root
+     * certificates.
+     */
     private static void trustSystemRoots() throws IOException {
-        // Only the JDK's own default context presents the client certificate of this property.
+        // Only the JDK's default context presents the client certificate that this property
+        // configures.
         if (System.getProperty("javax.net.ssl.keyStore") != null) return;
         try {
             SSLContext.setDefault(
@@ -142,15 +155,16 @@ public final class PluginsCommand {
     private Path directory(Invocation invocation) {
         String explicit = invocation.flags().getString("plugins-dir");
         if (!explicit.isEmpty()) return Path.of(ByteStrings.decodeUtf8(explicit));
-        return home.orElseThrow(() -> new ConfigException("give --plugins-dir")).resolve("plugins");
+        return home.orElseThrow(() -> new ConfigException("--plugins-dir is required"))
+                .resolve("plugins");
     }
 
     private void list(Invocation invocation) {
         if (!invocation.arguments().isEmpty()) {
             throw new ConfigException(
-                    "plugins has no command \""
+                    "unknown plugins command \""
                             + ByteStrings.decodeUtf8(invocation.arguments().getFirst())
-                            + "\"; it has install, remove and verify");
+                            + "\"; use install, remove or verify");
         }
         List<PluginInfo> plugins = PluginRegistry.load(directoryToList(invocation)).list();
         String text =
@@ -162,7 +176,10 @@ public final class PluginsCommand {
         terminal.print(ByteStrings.encodeUtf8(text));
     }
 
-    /** The default one may be missing; one that was named is meant to hold some. */
+    /**
+     * Returns the plugin directory. The default directory may be absent, but an explicit one must
+     * exist.
+     */
     private Optional<Path> directoryToList(Invocation invocation) {
         boolean isExplicit = !invocation.flags().getString("plugins-dir").isEmpty();
         if (!isExplicit && home.isEmpty()) return Optional.empty();
@@ -217,7 +234,7 @@ public final class PluginsCommand {
                         : List.of(singleArgument(invocation));
         for (String name : names) {
             pluginDirectory.verify(name);
-            terminal.print(ByteStrings.encodeUtf8(name + ": as installed\n"));
+            terminal.print(ByteStrings.encodeUtf8(name + ": OK\n"));
         }
     }
 

@@ -21,14 +21,14 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
-/** Fuzz targets for the checksum files and the archives of plugins. */
+/** Fuzz targets for plugin checksum files and archives. */
 class PluginFilesFuzzTest {
     private static final String SHA256_OF_EMPTY =
             "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
     private final Path directory = FuzzInputs.scratchDirectory();
 
-    /** The input is both a {@code .sha256} file and a {@code SHA256SUMS} file. */
+    /** Uses the input both as a {@code .sha256} file and as a {@code SHA256SUMS} file. */
     @FuzzTarget(rejects = IOException.class, maxLength = 512)
     void checksums(byte[] input) throws IOException {
         Path jar = Files.write(directory.resolve("a.jar"), new byte[0]);
@@ -45,7 +45,9 @@ class PluginFilesFuzzTest {
         return List.of(SHA256_OF_EMPTY + "  a.jar\n");
     }
 
-    /** Each line is the name of an entry of a zip file. Nothing may leave the plugin's folder. */
+    /**
+     * Treats each input line as the name of a zip entry. No entry may escape the plugin directory.
+     */
     @FuzzTarget(rejects = IOException.class, maxLength = 512, saveGenerated = false)
     void archive(byte[] input) throws IOException {
         Path zip = directory.resolve("plugin.zip");

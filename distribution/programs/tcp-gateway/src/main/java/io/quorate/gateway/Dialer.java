@@ -11,9 +11,9 @@ import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 
-/** Connects to remotes. */
+/** Opens TCP connections to endpoints. */
 final class Dialer {
-    /** A host that is cut off would otherwise hold a client for two minutes. */
+    /** Without a timeout, an unreachable host would block a client for about two minutes. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final int KEEPALIVE_SECONDS = 15;
@@ -21,9 +21,9 @@ final class Dialer {
     private Dialer() {}
 
     /**
-     * A connection to the first address of the remote that takes one.
+     * Connects to the first address of the endpoint that accepts a connection.
      *
-     * @throws IOException when none does
+     * @throws IOException if none does
      */
     static SocketChannel dial(MemberEndpoint endpoint) throws IOException {
         IOException failure = new UnknownHostException(endpoint.host());
@@ -41,7 +41,10 @@ final class Dialer {
         throw failure;
     }
 
-    /** Sends at once, and notices in a minute when nobody is at the other end any more. */
+    /**
+     * Disables Nagle's algorithm and enables TCP keep-alive, which detects a dead peer within a
+     * minute.
+     */
     static void configure(SocketChannel channel) throws IOException {
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
         channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);

@@ -7,11 +7,14 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Chooses where a connection goes (GT-04): the lowest priority of those that work; among these by
- * weight, or in turn where there are no weights. Any thread.
+ * Selects the endpoints for a new connection: the active ones with the lowest priority, by weight,
+ * or round-robin if they have no weights. Thread-safe.
  */
 final class EndpointSelector {
-    /** One connection of a hundred tries a remote without a weight among some that have one. */
+    /**
+     * If weighted and unweighted endpoints are mixed, one connection in this many goes to an
+     * unweighted one.
+     */
     private static final int UNWEIGHTED_ONE_IN = 100;
 
     private final List<MemberEndpoint> endpoints;
@@ -25,8 +28,8 @@ final class EndpointSelector {
     }
 
     /**
-     * The remotes for one connection in the order to try them. Those that have failed come last:
-     * when no other works, one of them may work again.
+     * Returns all endpoints in the order in which a connection should try them. Inactive ones come
+     * last, in case they have recovered.
      */
     synchronized List<MemberEndpoint> candidates() {
         List<MemberEndpoint> remaining = new ArrayList<>(endpoints);
@@ -63,22 +66,22 @@ final class EndpointSelector {
             ticket -= endpoint.weight();
             if (ticket < 0) return endpoint;
         }
-        throw new AssertionError("the weights add up to more");
+        throw new AssertionError("the random value exceeds the total weight");
     }
 
     /**
-     * Sets a remote aside.
+     * Marks an endpoint as inactive.
      *
-     * @return whether it was not before
+     * @return true if it was active
      */
     synchronized boolean deactivate(MemberEndpoint endpoint) {
         return inactive.add(endpoint);
     }
 
     /**
-     * Takes a remote back.
+     * Marks an endpoint as active.
      *
-     * @return whether it was set aside
+     * @return true if it was inactive
      */
     synchronized boolean reactivate(MemberEndpoint endpoint) {
         return inactive.remove(endpoint);

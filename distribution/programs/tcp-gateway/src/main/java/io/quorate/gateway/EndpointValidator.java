@@ -17,19 +17,22 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * Finds out, once and before anything is forwarded, whether servers that DNS names are there, and
- * whether they are whom they should be.
+ * Checks at start-up that an endpoint discovered through DNS is reachable and has a valid
+ * certificate.
  */
 interface EndpointValidator {
     /**
-     * @throws IOException with the reason, when the server must not be used
+     * Validates an endpoint.
+     *
+     * @throws IOException if the endpoint must not be used
      */
     void validate(MemberEndpoint endpoint) throws IOException;
 
     /**
-     * @param trustedCaFile file of the certificates that vouch for the servers; when it is empty
-     *     they need only be there
-     * @param domain whose records name the servers; their certificates are for it or for their host
+     * Returns a validator.
+     *
+     * @param trustedCaFile the CA bundle; if empty, only reachability is checked
+     * @param domain the SRV domain; a certificate must be valid for it or for the endpoint's host
      */
     static EndpointValidator of(String trustedCaFile, String domain) {
         if (trustedCaFile.isEmpty()) return endpoint -> Dialer.dial(endpoint).close();
@@ -63,7 +66,7 @@ interface EndpointValidator {
             tlsSocket.setSSLParameters(parameters);
             tlsSocket.startHandshake();
         } catch (SSLException e) {
-            // The server is right, but wants a certificate too, which clients will show by
+            // The server is valid but requires a client certificate, which the clients present
             // themselves.
             if (!String.valueOf(e.getMessage()).contains("alert: bad_certificate")) throw e;
         }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Forwards connections to the members of a cluster, each to one that works. One thread accepts, a
- * virtual one for each connection finds its member, and a few carry the bytes of all.
+ * Forwards each client connection to an available cluster member. One thread accepts connections, a
+ * virtual thread per connection dials a member, and up to four relay threads copy the bytes.
  */
 final class Gateway implements AutoCloseable {
     private static final int MAX_RELAY_THREADS = 4;
@@ -45,11 +45,11 @@ final class Gateway implements AutoCloseable {
     }
 
     /**
-     * Binds, and forwards from then on.
+     * Binds the listener and starts forwarding.
      *
-     * @param endpoints at least one
-     * @param retryDelay between two tries of a remote that has failed
-     * @throws IOException when the address cannot be bound
+     * @param endpoints the members; at least one
+     * @param retryDelay the interval between probes of a failed endpoint
+     * @throws IOException if the address cannot be bound
      */
     static Gateway start(
             InetSocketAddress listen,
@@ -77,12 +77,12 @@ final class Gateway implements AutoCloseable {
         }
     }
 
-    /** Where it listens, with the port that the system chose. */
+    /** Returns the bound address, including an ephemeral port. */
     InetSocketAddress address() throws IOException {
         return (InetSocketAddress) listener.getLocalAddress();
     }
 
-    /** Waits until it is closed. */
+    /** Blocks until the gateway is closed. */
     void join() throws InterruptedException {
         acceptThread.join();
     }
@@ -96,9 +96,12 @@ final class Gateway implements AutoCloseable {
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
-                // Most likely too many files are open: clients that wait are served when some
-                // close.
-                log.log("warn", "cannot accept", line -> line.with("error", message(e)));
+                // Probably out of file descriptors. Pending clients are accepted once other
+                // connections close.
+                log.log(
+                        "warn",
+                        "failed to accept connection",
+                        line -> line.with("error", message(e)));
                 sleep(Duration.ofMillis(100));
             }
         }
@@ -120,7 +123,7 @@ final class Gateway implements AutoCloseable {
             }
             client.close();
         } catch (IOException e) {
-            // The client has gone meanwhile.
+            // The client has already disconnected.
         }
     }
 
@@ -159,7 +162,7 @@ final class Gateway implements AutoCloseable {
         }
     }
 
-    /** False when the gateway is closed meanwhile. */
+    /** Sleeps, and returns false if interrupted by {@link #close}. */
     private static boolean sleep(Duration duration) {
         try {
             Thread.sleep(duration);
@@ -173,7 +176,7 @@ final class Gateway implements AutoCloseable {
         return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     }
 
-    /** Ends all connections. */
+    /** Stops listening and closes all connections. */
     @Override
     public void close() throws IOException {
         listener.close();

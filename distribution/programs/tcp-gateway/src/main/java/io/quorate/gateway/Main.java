@@ -8,11 +8,11 @@ import io.quorate.cli.terminal.Terminal;
 import java.util.List;
 import java.util.Map;
 
-/** {@code bin/etcd gateway}. */
+/** Entry point of {@code bin/etcd gateway}. */
 public final class Main {
     private Main() {}
 
-    /** Runs until the process is ended, or ends it with an exit code. */
+    /** Runs the gateway until the process is terminated, or exits with an error code. */
     public static void main(String[] arguments) {
         NetworkDefaults.apply();
         int code =

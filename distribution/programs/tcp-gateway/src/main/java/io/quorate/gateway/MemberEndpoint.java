@@ -8,20 +8,20 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /**
- * A member that connections can be forwarded to.
+ * A member to which connections can be forwarded, with the fields of an SRV record.
  *
- * @param priority 0 to 65535; the lowest is used as long as it works
- * @param weight 0 to 65535; how much a member gets among those of its priority
- * @param host a name or an address, without brackets
+ * @param priority 0 to 65535; the lowest available priority is used
+ * @param weight 0 to 65535; the relative share among endpoints of the same priority
+ * @param host a host name or an IP address, without brackets
  * @param port 0 to 65535
  */
 record MemberEndpoint(int priority, int weight, String host, int port) {
     private static final int MAX_PORT = 65_535;
 
     /**
-     * From {@code host:port}, also with a scheme before it and a path behind (GT-02).
+     * Parses {@code host:port}, or a URL with a scheme, a port and an optional path.
      *
-     * @throws IllegalArgumentException for anything else
+     * @throws IllegalArgumentException if the endpoint is malformed
      */
     static MemberEndpoint parse(String endpoint) {
         try {
@@ -44,7 +44,7 @@ record MemberEndpoint(int priority, int weight, String host, int port) {
         return new InetSocketAddress(address, port);
     }
 
-    /** {@code host:port}, as Go prints it. */
+    /** Returns {@code host:port} as Go formats it. */
     @Override
     public String toString() {
         return MemberUrl.hostPort(host, port);

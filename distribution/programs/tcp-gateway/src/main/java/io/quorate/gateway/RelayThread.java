@@ -11,12 +11,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Carries bytes between pairs of connections, in one thread for very many of them: one wait for the
- * system, one read and one write for what a client or a server sends at once. Nothing is looked
- * into (GT-09).
+ * Copies bytes between many pairs of connections on one selector thread, with one read and one
+ * write per burst of data. The bytes are not inspected.
  *
- * <p>A reader that is slower than its sender stops it: what it has not taken yet is kept, at most
- * one buffer, and nothing more is read until it is gone.
+ * <p>A slow receiver applies backpressure: at most one buffer of unwritten data is kept, and the
+ * sender is not read until that buffer is flushed.
  */
 final class RelayThread implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
@@ -34,7 +33,10 @@ final class RelayThread implements AutoCloseable {
         thread = Thread.ofPlatform().daemon().name(name).start(this::run);
     }
 
-    /** Takes over two connected channels, and closes them when their time has come. */
+    /**
+     * Takes ownership of two connected channels and relays between them until both directions are
+     * closed. Thread-safe.
+     */
     void add(SocketChannel client, SocketChannel server) {
         pendingPairs.add(List.of(client, server));
         selector.wakeup();
@@ -51,7 +53,7 @@ final class RelayThread implements AutoCloseable {
             for (SelectionKey key : selector.keys()) ((Side) key.attachment()).closeBoth();
             selector.close();
         } catch (IOException e) {
-            throw new IllegalStateException("the system gives no word of connections", e);
+            throw new IllegalStateException("the selector failed", e);
         }
     }
 
@@ -76,7 +78,10 @@ final class RelayThread implements AutoCloseable {
         return bufferPool.pop().clear();
     }
 
-    /** A few slow readers keep the buffer as it is, many get a copy of what is left. */
+    /**
+     * Retains unwritten data. Once the pool is exhausted, the data is copied to the heap so that
+     * the direct buffer can be reused.
+     */
     private ByteBuffer retain(ByteBuffer buffer) {
         if (allocatedBuffers < MAX_BUFFERS || !bufferPool.isEmpty()) return buffer;
         ByteBuffer copy = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
@@ -94,7 +99,7 @@ final class RelayThread implements AutoCloseable {
         }
     }
 
-    /** One of the two connections of a pair. */
+    /** One connection of a relayed pair. */
     private final class Side {
         private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
@@ -102,13 +107,13 @@ final class RelayThread implements AutoCloseable {
         private Side peer;
         private SelectionKey key;
 
-        /** What this end has not taken yet. */
+        /** Data not yet written to this connection. */
         private ByteBuffer unwritten = EMPTY;
 
-        /** Whether this end sends no more. */
+        /** Whether end of stream has been read from this connection. */
         private boolean inputClosed;
 
-        /** Whether it has got all that there will be for it. */
+        /** Whether all data has been written to this connection and its output is shut down. */
         private boolean outputClosed;
 
         Side(SocketChannel channel) {
@@ -120,7 +125,7 @@ final class RelayThread implements AutoCloseable {
             key = channel.register(selector, SelectionKey.OP_READ, this);
         }
 
-        /** Reads what has come here and writes it to the other end. */
+        /** Reads the available bytes and writes them to the peer. */
         void forward() throws IOException {
             ByteBuffer buffer = acquire();
             if (channel.read(buffer) < 0) {
@@ -141,7 +146,7 @@ final class RelayThread implements AutoCloseable {
             }
         }
 
-        /** Writes on; when all is gone the other end may send again. */
+        /** Writes pending data, and resumes reading from the peer once all of it is written. */
         void flush() throws IOException {
             channel.write(unwritten);
             if (unwritten.hasRemaining()) return;
@@ -155,7 +160,9 @@ final class RelayThread implements AutoCloseable {
             }
         }
 
-        /** Nothing more comes for this end: it hears of that, and may go on sending. */
+        /**
+         * Half-closes this connection once pending data is written. The other direction stays open.
+         */
         private void shutdownOutputIfFlushed() throws IOException {
             if (unwritten.hasRemaining()) return;
             channel.shutdownOutput();
@@ -177,7 +184,7 @@ final class RelayThread implements AutoCloseable {
             try {
                 channel.close();
             } catch (IOException e) {
-                // Nothing is left to be done with it.
+                // Ignored: the connection is being discarded.
             }
         }
     }

@@ -22,9 +22,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** {@code gateway start} (GT-01 to GT-07): from flags to a gateway that runs. */
+/** The {@code gateway start} command: validates the flags and runs the gateway. */
 final class StartCommand {
-    /** Where etcd's is never to retry, it does so after this time. */
+    /**
+     * Used for {@code --retry-delay=0}, for which etcd's gateway also retries after five minutes.
+     */
     private static final Duration DEFAULT_RETRY_DELAY = Duration.ofMinutes(5);
 
     private final Invocation invocation;
@@ -90,7 +92,8 @@ final class StartCommand {
             if (!discovered.isEmpty()) return discovered;
             if (!flags.isSet("endpoints")) {
                 throw failure(
-                        "no endpoints found: no SRV record of %s is secure; accept the others with --insecure-discovery, or name endpoints with --endpoints"
+                        "no endpoints found: %s has no secure SRV records; use --insecure-discovery to accept insecure ones, or set --endpoints"
+                                .formatted(domain)
                                 .formatted(domain));
             }
         }
@@ -106,7 +109,10 @@ final class StartCommand {
         return endpoints;
     }
 
-    /** The endpoints that DNS names for a domain (GT-07). */
+    /**
+     * Discovers endpoints from the domain's SRV records, and validates them unless {@code
+     * --insecure-discovery} is set.
+     */
     private List<MemberEndpoint> discover(String domain) {
         List<SrvRecord> services;
         try {
@@ -155,7 +161,9 @@ final class StartCommand {
                 .toList();
     }
 
-    /** The address to listen on, which must be none of those that are forwarded to (GT-03). */
+    /**
+     * Resolves the listen address, and rejects endpoints that would forward the gateway to itself.
+     */
     private InetSocketAddress listenAddress(List<MemberEndpoint> endpoints) {
         String address = flags.getString("listen-addr");
         MemberEndpoint listen;
@@ -196,7 +204,7 @@ final class StartCommand {
         }
     }
 
-    /** Tells systemd that connections are taken (PK-11). */
+    /** Notifies systemd that the gateway accepts connections. */
     private void notifySystemd() {
         log.log("info", "notifying init daemon", line -> line);
         String socket = invocation.environment().getOrDefault("NOTIFY_SOCKET", "");

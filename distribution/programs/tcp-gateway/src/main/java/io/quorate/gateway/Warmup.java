@@ -12,8 +12,8 @@ import java.net.Socket;
 import java.util.List;
 
 /**
- * A gateway in this process that forwards a little, for the JVM to record the start-up cache from.
- * {@code QUORATE_AOT=record bin/etcd gateway} runs it.
+ * The training run for the gateway's AOT cache. {@code QUORATE_AOT=record bin/etcd gateway} starts
+ * it.
  */
 public final class Warmup {
     private static final int ROUNDS = 2_000;
@@ -21,7 +21,7 @@ public final class Warmup {
 
     private Warmup() {}
 
-    /** Forwards some bytes there and back. */
+    /** Starts a gateway in this process and relays bytes to an echo server and back. */
     public static void main(String[] arguments) throws Exception {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
@@ -68,7 +68,7 @@ public final class Warmup {
         try (Socket accepted = server.accept()) {
             accepted.getInputStream().transferTo(accepted.getOutputStream());
         } catch (IOException e) {
-            // The client is done.
+            // The client has disconnected.
         }
     }
 }

@@ -41,7 +41,10 @@ class GatewayTest {
         for (AutoCloseable closeable : resources.reversed()) closeable.close();
     }
 
-    /** More than all buffers on the way hold, both ways at once, and each reader begins late. */
+    /**
+     * Each stream exceeds all socket and relay buffers, and the readers start late, which forces
+     * backpressure.
+     */
     @Test
     @Tag("GT-09")
     void relaysLargeStreamsInBothDirectionsConcurrently() throws Exception {
@@ -77,7 +80,7 @@ class GatewayTest {
     void halfClosedClientStillReceivesResponse() throws Exception {
         ServerSocket server = server(0);
         Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
-        client.getOutputStream().write("question".getBytes(StandardCharsets.US_ASCII));
+        client.getOutputStream().write("request".getBytes(StandardCharsets.US_ASCII));
         client.shutdownOutput();
         Socket accepted = accept(server);
         byte[] request = accepted.getInputStream().readAllBytes();
@@ -104,9 +107,13 @@ class GatewayTest {
                 awaitLogLine("ready to proxy"));
         connect(gateway);
         accept(healthy);
-        assertTrue(awaitLogLine("deactivated").contains("127.0.0.1:" + port), "the dead one");
+        assertTrue(
+                awaitLogLine("deactivated").contains("127.0.0.1:" + port),
+                "the failed endpoint is deactivated");
         ServerSocket restarted = server(port);
-        assertTrue(awaitLogLine("\"activated\"").contains("127.0.0.1:" + port), "it lives again");
+        assertTrue(
+                awaitLogLine("\"activated\"").contains("127.0.0.1:" + port),
+                "the restarted endpoint is reactivated");
         restarted.close();
         healthy.close();
         assertEquals(-1, connect(gateway).getInputStream().read());
@@ -160,7 +167,10 @@ class GatewayTest {
         return gateway;
     }
 
-    /** The next line with these words, from its message on. */
+    /**
+     * Waits for a log line that contains the text, and returns it from the {@code msg} field
+     * onward.
+     */
     private String awaitLogLine(String expected) throws InterruptedException {
         while (true) {
             String line = log.take();

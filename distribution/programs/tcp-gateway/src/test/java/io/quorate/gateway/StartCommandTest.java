@@ -21,7 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** Command lines that end at once. */
+/** Tests command lines for which the gateway exits immediately. */
 @Timeout(60)
 class StartCommandTest {
     private static final String DNS_SERVER_PROPERTY = "java.naming.provider.url";
@@ -72,9 +72,10 @@ class StartCommandTest {
             String line = "gateway start --discovery-srv=example.com --listen-addr=127.0.0.1:7";
             assertEquals(1, run(line));
             assertTrue(text(err).contains("\"error\":\"is insecure\""), text(err));
-            assertTrue(text(err).contains("accept the others with --insecure-discovery"));
+            assertTrue(text(err).contains("use --insecure-discovery to accept insecure ones"));
             err.reset();
-            // It would forward to itself, and says so.
+            // The record is now accepted, and rejected only because it points to the gateway
+            // itself.
             assertEquals(1, run(line + " --insecure-discovery"));
             assertTrue(text(err).contains("(localhost:7->127.0.0.1:7)"), text(err));
         } finally {

@@ -21,8 +21,8 @@ import java.util.Optional;
  */
 final class BenchmarkSuite {
     /**
-     * Of all parts, in order. Warm-ups are as long as a JVM needs to compile what is asked of it;
-     * three of them on two cores need longer.
+     * The steps in execution order. Each warm-up is long enough for the JIT compiler to compile the
+     * workload's hot paths; three JVMs on two cores need longer.
      */
     private static final List<Step> STEPS =
             List.of(
@@ -81,13 +81,13 @@ final class BenchmarkSuite {
                             "load --workloads put,range --clients 500 --connections 10"
                                     + " --rate 5000 --warm-up 8 --duration 5 --rounds 1"));
 
-    /** What {@link #STEPS} take, with some room. */
+    /** Expected duration of all {@link #STEPS}, with some margin. */
     static final Duration DEFAULT_TIME_BUDGET = Duration.ofMinutes(58);
 
     private static final List<String> SCALED_OPTIONS = List.of("--warm-up", "--duration", "--idle");
     private static final int MIN_KEYS = 10_000;
 
-    /** A command line, and the name of its results. */
+    /** One benchmark command line and the base name of its result file. */
     record Step(String name, List<String> args) {}
 
     /**
@@ -101,7 +101,7 @@ final class BenchmarkSuite {
             Path page,
             Duration timeBudget,
             Optional<Path> dataDirectory) {
-        /** Reads the options; {@code home} is the folder of this tool's script. */
+        /** Parses the options; {@code home} is the directory of the {@code run} script. */
         static Config parse(List<String> args, Path home) {
             Path ours = home.resolve("../../packaging/tarball/target/quorate/bin/etcd").normalize();
             Optional<Path> etcd = Optional.empty();
@@ -113,7 +113,7 @@ final class BenchmarkSuite {
             while (iterator.hasNext()) {
                 String option = iterator.next();
                 if (!iterator.hasNext()) {
-                    throw new IllegalArgumentException(option + " needs a value");
+                    throw new IllegalArgumentException(option + " requires a value");
                 }
                 String value = iterator.next();
                 switch (option) {
@@ -126,7 +126,7 @@ final class BenchmarkSuite {
                                     Duration.ofSeconds(
                                             BenchmarkOptions.parsePositive(option, value));
                     case "--dir" -> dataDirectory = Optional.of(Path.of(value));
-                    default -> throw new IllegalArgumentException("no option " + option);
+                    default -> throw new IllegalArgumentException("unknown option " + option);
                 }
             }
             Path etcdExecutable =
@@ -143,14 +143,15 @@ final class BenchmarkSuite {
 
         private static Path requireExecutable(String option, Path file) {
             if (Files.isExecutable(file)) return file;
-            throw new IllegalArgumentException(option + ": no program " + file);
+            throw new IllegalArgumentException(option + ": not an executable file: " + file);
         }
     }
 
     private BenchmarkSuite() {}
 
     private static IllegalArgumentException missingEtcdOption() {
-        return new IllegalArgumentException("all needs --etcd FILE, the program to compare with");
+        return new IllegalArgumentException(
+                "the all command requires --etcd FILE, the etcd binary to compare with");
     }
 
     private static Step step(String name, String commandLine) {
@@ -171,7 +172,7 @@ final class BenchmarkSuite {
                 clients, connections, warmUp);
     }
 
-    /** Returns what was left out or failed, a line for each; empty when all is well. */
+    /** Runs all steps and returns one message for each step that failed or was skipped. */
     static List<String> run(Config config) throws IOException {
         long start = System.nanoTime();
         Files.createDirectories(config.results);
@@ -193,7 +194,10 @@ final class BenchmarkSuite {
                 double stepBudgetSeconds = (config.timeBudget.toSeconds() - elapsed) * fraction;
                 remainingSeconds -= estimateSeconds(plan.get(i));
                 if (stepBudgetSeconds <= 0) {
-                    failures.add(name + ": no time left; give more with --seconds");
+                    failures.add(
+                            name
+                                    + ": skipped because the time budget is exhausted; increase"
+                                    + " --seconds");
                     continue;
                 }
                 try {
@@ -219,7 +223,9 @@ final class BenchmarkSuite {
         return options.rounds() * options.servers().size() * options.estimatedRoundSeconds();
     }
 
-    /** The command lines, with times and numbers of keys made shorter by a factor. */
+    /**
+     * Returns the options of each step, with durations and key counts multiplied by {@code factor}.
+     */
     static List<BenchmarkOptions> plan(Config config, double factor) {
         List<BenchmarkOptions> plan = new ArrayList<>();
         for (Step step : STEPS) {

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The command line of the load tool. */
+/** Entry point of the benchmark tool. */
 public final class Main {
     private static final String USAGE =
             """
@@ -127,7 +127,7 @@ public final class Main {
             run(List.of(args));
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage());
-            System.err.println("`run` alone lists the commands and options");
+            System.err.println("run without arguments to list the commands and options");
             System.exit(2);
         } catch (IOException e) {
             System.err.println("failed: " + e.getMessage());
@@ -171,7 +171,7 @@ public final class Main {
             report(new ReportOptions(config.results(), Optional.of(config.page())));
         }
         if (failures.isEmpty()) return;
-        throw new IOException("not everything was measured:\n" + String.join("\n", failures));
+        throw new IOException("some benchmarks did not complete:\n" + String.join("\n", failures));
     }
 
     private static void report(ReportOptions options) throws IOException {
@@ -183,7 +183,9 @@ public final class Main {
                     MarkdownTables.updatePage(
                             Files.readString(page),
                             resultFiles,
-                            name -> System.err.println("no results for the place " + name)));
+                            name ->
+                                    System.err.println(
+                                            "no results match the placeholder " + name)));
             System.out.println(page);
             return;
         }
@@ -193,7 +195,7 @@ public final class Main {
         }
     }
 
-    /** The folder of the script that starts this tool. */
+    /** Returns the directory of the {@code run} script. */
     private static Path home() {
         return Path.of(
                 System.getProperty("quorate.benchmarks.home", "distribution/testing/benchmarks"));

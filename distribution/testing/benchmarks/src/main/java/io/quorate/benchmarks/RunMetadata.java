@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** What numbers depend on: the command line, the machine, the versions, the day. */
+/** Describes the conditions of a run: command line, date, machine and versions. */
 final class RunMetadata {
     private RunMetadata() {}
 
@@ -50,7 +50,7 @@ final class RunMetadata {
         }
     }
 
-    /** The first line that the program says about itself. */
+    /** Returns the first line of {@code --version} that contains a version. */
     private static String version(BenchmarkOptions.Server server) throws IOException {
         Process process =
                 new ProcessBuilder(server.executable().toString(), "--version")

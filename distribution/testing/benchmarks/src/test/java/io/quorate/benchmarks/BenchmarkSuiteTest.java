@@ -52,10 +52,12 @@ final class BenchmarkSuiteTest {
     void missingExecutableIsReported() {
         Path home = Path.of("/nowhere/benchmarks");
         assertTrue(parseError(List.of(), home).contains("--etcd FILE"));
-        assertTrue(parseError(List.of("--etcd", "/bin/sh"), home).contains("--ours: no program"));
+        assertTrue(
+                parseError(List.of("--etcd", "/bin/sh"), home)
+                        .contains("--ours: not an executable file"));
         assertTrue(
                 parseError(List.of("--etcd", "/no/etcd", "--ours", "/bin/sh"), home)
-                        .contains("--etcd: no program /no/etcd"));
+                        .contains("--etcd: not an executable file: /no/etcd"));
     }
 
     private static String parseError(List<String> args, Path home) {

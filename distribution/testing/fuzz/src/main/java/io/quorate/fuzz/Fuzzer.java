@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Fuzzes the targets of the module in the working directory, each in a JVM of its own. The class
- * path must be the module's test class path plus Jazzer; {@code distribution/testing/fuzz/fuzz}
- * sets it up.
+ * Fuzzes the targets of the module in the working directory, each in a separate JVM. The class path
+ * must be the module's test class path plus Jazzer; {@code distribution/testing/fuzz/fuzz} sets it
+ * up.
  */
 public final class Fuzzer {
     private static final String SANITIZERS = "com.code_intelligence.jazzer.sanitizers.";

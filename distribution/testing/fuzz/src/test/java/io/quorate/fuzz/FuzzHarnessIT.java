@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 class FuzzHarnessIT {
     @TempDir Path directory;
 
-    /** Targets with planted defects. JUnit does not run a private class. */
+    /** Targets with injected defects. JUnit does not run a private class. */
     private static final class Defective {
         static byte[] sink;
 

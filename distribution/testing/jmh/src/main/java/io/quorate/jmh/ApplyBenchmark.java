@@ -27,7 +27,10 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Applying a batch of puts and committing it, over a state store in memory; time of one put. */
+/**
+ * Measures applying and committing a batch of puts on an in-memory state store. Results are per
+ * put.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -45,14 +48,17 @@ public class ApplyBenchmark {
     private StateMachine machine;
     private long index;
 
-    /** Anew for each iteration: the history stays in memory. */
+    /**
+     * Creates a new state machine for each iteration, because the MVCC history accumulates in
+     * memory.
+     */
     @Setup(Level.Iteration)
     public void open() {
         for (int i = 0; i < KEYS; i++) {
             keys[i] = String.format("%016d", i).getBytes(StandardCharsets.US_ASCII);
         }
         index = 0;
-        // It writes no files.
+        // The memory backend does not use its directory.
         storage = new BenchmarkStorageEnv(new MemoryStorageProvider(), Map.of(), Path.of(""));
         machine = StateMachine.open(storage.openState());
     }

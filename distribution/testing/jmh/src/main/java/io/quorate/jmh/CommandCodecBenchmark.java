@@ -19,7 +19,10 @@ import org.openjdk.jmh.annotations.Warmup;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
-/** A put as an entry of the log: encoded once by the proposer, decoded once by each member. */
+/**
+ * Measures the encoding of a put as a log entry, which the proposer does once, and its decoding,
+ * which every member does once.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

@@ -20,7 +20,10 @@ import org.openjdk.jmh.annotations.Warmup;
 import java.io.ByteArrayOutputStream;
 import java.util.concurrent.TimeUnit;
 
-/** Frames and header blocks of small calls, as they come in one read; time of one call. */
+/**
+ * Measures HTTP/2 frame parsing and HPACK coding for small gRPC requests that arrive in one read.
+ * Results are per request.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

@@ -19,7 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** The index of keys in memory: every read and every write of the store passes through it. */
+/** Measures the in-memory key index, which every read and write goes through. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class KeyIndexBenchmark {
-    /** Commands between two frozen trees, as under load: readers see the effects batch by batch. */
+    /** Number of updates between two snapshots of the index, as under load. */
     private static final int BATCH_SIZE = 64;
 
     private static final int RANGE_SIZE = 1_000;
@@ -53,7 +53,7 @@ public class KeyIndexBenchmark {
 
     private void put(byte[] key) {
         long main = ++revision;
-        // History is left out, or the heap would grow without end.
+        // Do not link older versions, or the heap would grow without bound.
         index.put(key, newest -> IndexEntry.put(key, main, 0, main, 1, 0, null, null));
     }
 

@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Appends of a batch of entries to the Raft log of the plugin {@code file}, until they are durable:
- * real files, real fsync, so the disk's share is in it.
+ * Measures the latency of a durable append to the Raft log of the {@code file} backend. It uses
+ * real files, so the result includes the disk's fsync time.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -20,7 +20,10 @@ import org.openjdk.jmh.annotations.Warmup;
 
 import java.util.concurrent.TimeUnit;
 
-/** The messages of the commonest calls: a put comes in, the answer to a range of one key leaves. */
+/**
+ * Measures protobuf coding of the most common messages: decoding a put request, and encoding a
+ * single-key range response.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

@@ -22,17 +22,18 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Finds the user of a caller by the token that it shows. Any thread, but for {@link #onApplied} and
- * {@link #appliedIndex}, which are the apply thread's.
+ * Resolves authentication tokens to users. Thread-safe, except that {@link #onApplied} and {@link
+ * #appliedIndex} must be called on the apply thread.
  *
- * <p>A token may be shown to a member that has not applied yet what gave it; such a caller waits
- * until it has (SE-101).
+ * <p>A token may reach a member before that member has applied the login that issued it. The caller
+ * then waits until it has.
  *
- * <p>A login entry carries no time, and a member may apply it long after it was committed: when it
- * replays its log, or catches up after a partition. So the TTL of a simple token starts at the last
- * <em>sync point</em>: the time at which this member began a read index request or a proposal that
- * it has since applied. Every entry that it applies afterwards was committed later than that time.
- * Logins applied before the first sync point give no token. No wall clock is involved.
+ * <p>A login entry has no timestamp, and a member may apply it long after it was committed: when it
+ * replays its log, or catches up after a partition. The TTL of a simple token therefore starts at
+ * the last <em>sync point</em>: the time at which this member began a ReadIndex request or a
+ * proposal that it has since applied. Every entry that it applies afterwards was committed later
+ * than that time. Logins applied before the first sync point yield no token. No wall clock is
+ * involved.
  */
 public final class Authentication {
     private static final long PURGE_INTERVAL_NANOS = 1_000_000_000;
@@ -43,10 +44,12 @@ public final class Authentication {
     private final long maxWaitNanos;
     private final Supplier<CompletableFuture<Void>> readIndex;
 
-    /** By user: the auth revision at which it was created or its password last changed. */
+    /** By user: the auth revision at which the user was created or last changed password. */
     private final Map<String, Long> credentialRevisions = new ConcurrentHashMap<>();
 
-    /** Stands in for {@link #credentialRevisions} of changes that this process did not apply. */
+    /**
+     * Substitutes for the {@link #credentialRevisions} of changes that this process did not apply.
+     */
     private volatile long oldestKnownRevision;
 
     /** The auth revision, published only after the tokens that it invalidates are dropped. */
@@ -67,12 +70,14 @@ public final class Authentication {
     private volatile long lastPurgeNanos;
 
     /**
-     * @param state with all that it has applied
-     * @param kind of the tokens that this member gives
-     * @param nanoTime monotonic clock
-     * @param wallClock for the end of JSON Web Tokens
-     * @param maxWait how long a caller is kept waiting for a token to be known, at most
-     * @param readIndex starts a read index request, which completes once that index is applied
+     * Creates the authenticator.
+     *
+     * @param state the state machine, at its current applied position
+     * @param kind the type of token that this member issues
+     * @param nanoTime a monotonic clock
+     * @param wallClock the clock for JWT expiry
+     * @param maxWait how long a caller waits for this member to apply the login of its token
+     * @param readIndex starts a ReadIndex request, which completes once that index is applied
      */
     public Authentication(
             StateMachine state,
@@ -90,7 +95,9 @@ public final class Authentication {
     }
 
     /**
-     * @param maxWaitNanos how long a caller is kept waiting for its token to be known, at most
+     * Creates the authenticator with a given token provider.
+     *
+     * @param maxWaitNanos how long a caller waits for this member to apply the login of its token
      */
     Authentication(
             StateMachine state,
@@ -111,9 +118,9 @@ public final class Authentication {
     }
 
     /**
-     * Runs an operation whose success makes its start a sync point.
+     * Runs an operation and, if it succeeds, records its start time as a sync point.
      *
-     * @param operation starts a read index request or a proposal of this member
+     * @param operation starts a ReadIndex request or a proposal of this member
      * @return its outcome, after the sync point has been recorded
      */
     public <T> CompletableFuture<T> sync(Supplier<CompletableFuture<T>> operation) {
@@ -128,10 +135,11 @@ public final class Authentication {
     }
 
     /**
-     * Whose token it is, with the auth revision of now. Fails with INVALID_AUTH_TOKEN for one that
-     * this member does not know, AUTH_OLD_REVISION for one that was issued before its user's
-     * password changed, its user was deleted or auth was disabled, or STOPPED. While auth is off
-     * nobody's tokens are looked at (SE-107).
+     * Resolves a token to its user and auth revision. Tokens are ignored while auth is disabled.
+     *
+     * @return a future that fails with {@code INVALID_AUTH_TOKEN} if this member does not know the
+     *     token; with {@code AUTH_OLD_REVISION} if it was issued before its user's password
+     *     changed, its user was deleted or auth was disabled; or with {@code STOPPED}
      */
     public CompletableFuture<Caller> caller(String token) {
         if (!state.auth().enabled()) {
@@ -151,7 +159,10 @@ public final class Authentication {
         return await(index.getAsLong()).thenApply(ignored -> resolve(token));
     }
 
-    /** The revision first: whose token is dropped meanwhile then comes with an old one. */
+    /**
+     * Reads the auth revision before the token, so that a concurrently invalidated token is paired
+     * with a stale revision.
+     */
     private Caller resolve(String token) {
         long current = revision;
         Caller caller =
@@ -175,7 +186,8 @@ public final class Authentication {
             waiters.add(waiter);
             hasWaiters = true;
         }
-        // After that, so that either this or the apply thread sees the other.
+        // Check after enqueuing, so that either this thread or the apply thread sees the other's
+        // update.
         if (closed) {
             waiter.future.completeExceptionally(EtcdError.STOPPED.exception());
         } else if (index <= appliedIndex) {
@@ -184,21 +196,23 @@ public final class Authentication {
         return waiter.future;
     }
 
-    /** A command to authenticate a user whose password was found right. */
+    /** Returns the login command for a user whose password has been verified. */
     public AuthCommand.Authenticate authenticate(String user) {
         return new AuthCommand.Authenticate(user, tokens.prefix());
     }
 
     /**
-     * The token that the command has given.
+     * Returns the token issued by an applied login.
      *
-     * @throws EtcdException VERIFY_ONLY when this member cannot make tokens
+     * @throws EtcdException {@code VERIFY_ONLY} if this member cannot sign tokens
      */
     public String token(AuthCommand.Authenticate command, Result.Authenticated result) {
         return tokens.issue(command.user(), command.tokenPrefix(), result);
     }
 
-    /** A command has been applied; {@link #appliedIndex} follows. */
+    /**
+     * Updates the tokens after a command has been applied. A call to {@link #appliedIndex} follows.
+     */
     public void onApplied(Command command, Result result) {
         switch (command) {
             case AuthCommand.Authenticate(String user, String prefix) -> {
@@ -218,13 +232,16 @@ public final class Authentication {
                 tokens.invalidate(change.name());
             }
             default -> {
-                // Nothing else makes or ends a token.
+                // No other command issues or invalidates tokens.
             }
         }
         if (command instanceof AuthCommand) revision = state.auth().revision();
     }
 
-    /** Another member's state took the place of this one: which tokens ended in it is unknown. */
+    /**
+     * Invalidates all tokens after a snapshot is installed, because it is unknown which ones the
+     * skipped entries invalidated.
+     */
     public void onSnapshotInstalled() {
         invalidateAll();
         revision = state.auth().revision();
@@ -236,7 +253,7 @@ public final class Authentication {
         tokens.invalidateAll();
     }
 
-    /** All up to this log index is applied. */
+    /** Records that the log is applied up to an index, and wakes the callers that wait for it. */
     public void onAppliedIndex(long index) {
         appliedIndex = index;
         if (!hasWaiters) {
@@ -252,7 +269,7 @@ public final class Authentication {
         ready.forEach(waiter -> waiter.future.complete(null));
     }
 
-    /** Ends what waits too long, and forgets tokens that are over. Ticker's thread. */
+    /** Times out waiting callers and purges expired tokens. Called on the ticker thread. */
     public void tick() {
         long now = nanoTime.getAsLong();
         if (hasWaiters) {
@@ -262,14 +279,14 @@ public final class Authentication {
             lastPurgeNanos = now;
             tokens.purgeExpired();
         }
-        // Also while auth is off: a login may follow "auth enable" within one tick.
+        // Sync even while auth is disabled: a login may follow "auth enable" within one tick.
         if (!syncing && now - syncPoint.get() > tokens.syncIntervalNanos().orElse(Long.MAX_VALUE)) {
             syncing = true;
             var _ = sync(readIndex).whenComplete((done, failure) -> syncing = false);
         }
     }
 
-    /** Callers that wait, and later ones, get STOPPED. */
+    /** Fails all waiting and future callers with {@code STOPPED}. */
     public void close() {
         closed = true;
         failWaiters(EtcdError.STOPPED, 0, true);
@@ -290,7 +307,7 @@ public final class Authentication {
         failed.forEach(waiter -> waiter.future.completeExceptionally(error.exception()));
     }
 
-    /** A caller whose token is of a later index than was applied. */
+    /** A caller whose token refers to an index that has not been applied yet. */
     private record Waiter(long index, long deadlineNanos, CompletableFuture<Void> future)
             implements Comparable<Waiter> {
         @Override

@@ -26,7 +26,7 @@ enum JwtAlgorithm {
         HMAC
     }
 
-    /** As it stands in the flag and in the header of a token. */
+    /** The name used in the flag and in the token header. */
     final String jwsName;
 
     final Family family;

@@ -36,8 +36,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The keys of tokens: signs with the private one if there is one, checks with the public one, which
- * follows from the private one if it is not given. Any thread.
+ * The keys for signing and verifying JWTs. Signing needs the private key. The public key is derived
+ * from it if not given. Thread-safe.
  */
 final class JwtKeys {
     private static final String PRIVATE = "the priv-key of --auth-token";
@@ -64,10 +64,12 @@ final class JwtKeys {
     }
 
     /**
-     * @param privateKey PEM, or any bytes for HMAC; empty for none
-     * @param publicKey PEM; empty for none
-     * @throws IllegalArgumentException when there is no key, they are not what the method needs, or
-     *     they do not belong together; in etcd's words where it has some
+     * Parses and validates the keys.
+     *
+     * @param privateKey PEM, or the raw secret for HMAC; may be empty
+     * @param publicKey PEM; may be empty
+     * @throws IllegalArgumentException if there is no key, a key does not suit the method, or the
+     *     keys do not match; with etcd's message where it has one
      */
     static JwtKeys of(JwtAlgorithm method, byte[] privateKey, byte[] publicKey) {
         try {
@@ -118,8 +120,9 @@ final class JwtKeys {
                 .orElseThrow(() ->
                         new IOException(
                                 PRIVATE
-                                        + " does not tell its public key; write that with openssl"
-                                        + " pkey -in KEY -pubout -out PUB, and add pub-key=PUB"));
+                                        + " does not include its public key; extract it with"
+                                        + " openssl pkey -in KEY -pubout -out PUB, and add"
+                                        + " pub-key=PUB"));
     }
 
     private static <K extends Key> K requireKeyType(JwtAlgorithm method, String name, K key)
@@ -138,7 +141,7 @@ final class JwtKeys {
                     case HMAC -> false;
                 };
         if (!matches) {
-            throw new GeneralSecurityException(name + " is not one for " + method.jwsName);
+            throw new GeneralSecurityException(name + " is not a valid key for " + method.jwsName);
         }
         return key;
     }

@@ -21,9 +21,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * JSON Web Tokens (SE-102, RFC 7519): every member with the key knows the user of a token, without
- * having heard of it. They carry the auth revision, which {@link Authentication} compares with that
- * of the user's credentials.
+ * JSON Web Tokens (RFC 7519), which any member with the key can verify without shared state. A
+ * token carries the auth revision, which {@link Authentication} compares with that of the user's
+ * credentials.
  */
 final class JwtTokenProvider implements TokenProvider {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
@@ -53,7 +53,7 @@ final class JwtTokenProvider implements TokenProvider {
 
     @Override
     public void register(String user, String prefix, Result.Authenticated result, long notBefore) {
-        // Nothing has to be known to check one.
+        // Verification needs no stored state.
     }
 
     @Override
@@ -138,16 +138,17 @@ final class JwtTokenProvider implements TokenProvider {
 
     @Override
     public void invalidate(String user) {
-        // Its revision is old by then.
+        // The token's auth revision is already stale.
     }
 
     @Override
     public void invalidateAll() {
-        // As above; and while auth is off nobody looks.
+        // The tokens' auth revisions are already stale, and tokens are ignored while auth is
+        // disabled.
     }
 
     @Override
     public void purgeExpired() {
-        // There is nothing to forget.
+        // There is no stored state to purge.
     }
 }

@@ -6,7 +6,7 @@ import io.quorate.engine.state.model.Caller;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Tokens that are never good. */
+/** A provider that accepts no token. */
 final class NoopTokenProvider implements TokenProvider {
     @Override
     public String prefix() {

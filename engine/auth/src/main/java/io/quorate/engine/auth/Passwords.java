@@ -17,9 +17,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Passwords and their bcrypt hashes (AU-19). A hash takes a tenth of a second of a processor, on
- * purpose. So it is made outside of the apply loop, and on few threads of their own: virtual
- * threads that compute would keep the others from running.
+ * Hashes and verifies passwords with bcrypt. Thread-safe.
+ *
+ * <p>A hash deliberately takes about 100 ms of CPU time. It is therefore computed outside the apply
+ * loop, on a small pool of platform threads, because CPU-bound virtual threads would starve the
+ * others.
  */
 public final class Passwords {
     public static final int DEFAULT_COST = 10;
@@ -29,7 +31,7 @@ public final class Passwords {
     public static final int MIN_COST = 4;
     public static final int MAX_COST = 31;
 
-    /** bcrypt would not look at more. */
+    /** bcrypt ignores bytes beyond this length. */
     private static final int MAX_PASSWORD_BYTES = 72;
 
     private final int cost;
@@ -37,7 +39,10 @@ public final class Passwords {
     private final ExecutorService executor;
 
     /**
-     * @param cost one more takes twice as long; outside of 4 to 31 it is 10 (SE-108)
+     * Creates a hasher.
+     *
+     * @param cost the bcrypt cost, where each increment doubles the time; values outside 4 to 31
+     *     select the default of 10
      */
     public Passwords(int cost) {
         boolean valid = cost >= MIN_COST && cost <= MAX_COST;
@@ -59,7 +64,7 @@ public final class Passwords {
         this.executor = newExecutor(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     }
 
-    /** They are there only while there is something to do, so nobody has to end them. */
+    /** Creates a pool whose threads exit when idle, so that it needs no shutdown. */
     private static ExecutorService newExecutor(int count) {
         var executor =
                 new ThreadPoolExecutor(
@@ -74,9 +79,10 @@ public final class Passwords {
     }
 
     /**
-     * The hash of a password in base64, as the log carries it.
+     * Returns the base64-encoded hash of a password, as stored in the Raft log.
      *
-     * @throws java.util.concurrent.CompletionException with PASSWORD_TOO_LONG
+     * @throws io.quorate.engine.state.model.EtcdException {@code PASSWORD_TOO_LONG} if the password
+     *     exceeds 72 bytes
      */
     public String hash(String password) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
@@ -87,7 +93,7 @@ public final class Passwords {
         return Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Whether a password has this hash. */
+    /** Returns whether a password matches a hash. */
     public boolean matches(String password, byte[] hash) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
         String text = new String(hash, StandardCharsets.ISO_8859_1);
@@ -95,7 +101,7 @@ public final class Passwords {
             try {
                 return BCrypt.checkpw(bytes, text);
             } catch (IllegalArgumentException invalidHash) {
-                // A client may have sent something else as the hash; no password has that.
+                // A client may have supplied a malformed hash, which no password matches.
                 return false;
             }
         });

@@ -11,18 +11,21 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Tokens of random letters and a log index, {@code abcdefghijklmnop.42} (SE-100). Every member
- * learns each by applying the entry of the login, and forgets it when it is not used for a while,
- * by its own clock, and when it ends.
+ * Tokens that consist of random letters and a log index, such as {@code abcdefghijklmnop.42}. Every
+ * member learns of a token by applying its login entry. It forgets the token after an idle timeout
+ * measured by its own clock, or on restart.
  *
- * <p>The index is that of the entry before the login, as with etcd. Each member makes the token by
- * itself, so members of both kinds in one cluster must count alike.
+ * <p>As in etcd, the index is that of the entry before the login. Each member derives the token
+ * itself, so Quorate and etcd members of one cluster must agree on this.
  */
 final class SimpleTokenProvider implements TokenProvider {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int PREFIX_LENGTH = 16;
 
-    /** A new token loses at most one such part of its TTL at the members that did not issue it. */
+    /**
+     * On members other than the issuer, a new token loses at most {@code 1/SYNCS_PER_TTL} of its
+     * TTL.
+     */
     private static final int SYNCS_PER_TTL = 10;
 
     private final Map<String, Entry> tokens = new ConcurrentHashMap<>();
@@ -31,7 +34,9 @@ final class SimpleTokenProvider implements TokenProvider {
     private final RandomGenerator random;
 
     /**
-     * @param random must not be guessed
+     * Creates the provider.
+     *
+     * @param random must be cryptographically secure
      */
     SimpleTokenProvider(long ttlNanos, LongSupplier nanoTime, RandomGenerator random) {
         this.ttlNanos = ttlNanos;
@@ -61,7 +66,7 @@ final class SimpleTokenProvider implements TokenProvider {
     @Override
     public String issue(String user, String prefix, Result.Authenticated result) {
         String token = format(prefix, result);
-        // The member that issues a token knows when its TTL starts.
+        // The issuing member knows exactly when the TTL starts.
         Entry issued = tokens.get(token);
         if (issued != null) issued.expiryNanos = nanoTime.getAsLong() + ttlNanos;
         return token;

@@ -1,5 +1,7 @@
 package io.quorate.engine.auth;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,35 +10,37 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** What tokens a member gives to users who have shown their password (FL-76). */
+/** The type of token that a member issues at login ({@code --auth-token}). */
 public sealed interface TokenConfig {
-    /** etcd's words for a flag that it does not understand. */
+    /** etcd's error message for an invalid flag value. */
     String INVALID_OPTIONS = "auth: invalid auth options";
 
-    /** etcd's default (SE-100). */
+    /** etcd's default: simple tokens with a TTL of five minutes. */
     TokenConfig DEFAULT = new Simple(Duration.ofMinutes(5));
 
     /**
-     * Random letters that each member keeps in the heap.
+     * Random tokens that each member keeps in memory.
      *
-     * @param ttl how long one lives without being used, more than 0
+     * @param ttl the idle time after which a token expires; must be positive
      */
     record Simple(Duration ttl) implements TokenConfig {}
 
     /**
-     * JSON Web Tokens, which every member with the key can check (SE-102).
+     * JSON Web Tokens, which any member with the key can verify.
      *
-     * @param method how they are signed (SE-103)
-     * @param privateKey in PEM, any bytes for HMAC; empty for a member that only checks them
-     * @param publicKey in PEM; may be empty where the private key tells it
-     * @param ttl how long one is good
+     * @param method the signing algorithm, such as {@code RS256}
+     * @param privateKey PEM, or the raw secret for HMAC; empty for a member that only verifies
+     * @param publicKey PEM; may be empty if it can be derived from the private key
+     * @param ttl the lifetime of a token
      */
     record Jwt(String method, byte[] privateKey, byte[] publicKey, Duration ttl)
             implements TokenConfig {
         private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
 
         /**
-         * @throws IllegalArgumentException when the keys are not what the method needs
+         * Validates the keys.
+         *
+         * @throws IllegalArgumentException if they do not suit the signing algorithm
          */
         public Jwt {
             keys(method, privateKey, publicKey);
@@ -68,22 +72,23 @@ public sealed interface TokenConfig {
             }
         }
 
-        private static byte[] readFile(String path) throws IOException {
+        private static byte[] readFile(@Nullable String path) throws IOException {
             return path == null || path.isEmpty() ? new byte[0] : Files.readAllBytes(Path.of(path));
         }
     }
 
-    /** No token is ever good: users cannot log in. */
+    /** No token is accepted, so users cannot log in. */
     record None() implements TokenConfig {}
 
     /**
-     * Reads {@code --auth-token}: a kind, then its options as {@code name=value}, with commas
-     * between them.
+     * Parses {@code --auth-token}: a token type followed by comma-separated {@code name=value}
+     * options.
      *
-     * @param simpleTtl life of simple tokens; zero for the default
-     * @param durationParser reads a duration as Go writes it; throws IllegalArgumentException
-     * @throws IllegalArgumentException in etcd's words when it is none of these, or with what is
-     *     wrong with a key
+     * @param simpleTtl the TTL of simple tokens; zero for the default
+     * @param durationParser parses a Go duration, throwing {@link IllegalArgumentException} if it
+     *     is invalid
+     * @throws IllegalArgumentException with etcd's message if the value is invalid, or with a
+     *     description of an invalid key
      */
     static TokenConfig parse(
             String text, Duration simpleTtl, Function<String, Duration> durationParser) {

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
-/** One kind of tokens. Safe for any thread. */
+/** Issues and verifies one type of token. Implementations must be thread-safe. */
 interface TokenProvider {
-    /** Tokens of this kind, with none given yet. */
+    /** Creates the provider for a configuration. */
     static TokenProvider of(TokenConfig kind, LongSupplier nanoTime, InstantSource wallClock) {
         return switch (kind) {
             case TokenConfig.Simple(Duration ttl) ->
@@ -22,7 +22,7 @@ interface TokenProvider {
         };
     }
 
-    /** What a proposal to authenticate carries: random letters, or nothing. */
+    /** Returns the token prefix for a login proposal: random letters, or an empty string. */
     String prefix();
 
     /**
@@ -33,39 +33,39 @@ interface TokenProvider {
     void register(String user, String prefix, Result.Authenticated result, long notBefore);
 
     /**
-     * Returns how old the {@code notBefore} of {@link #register} may become, in nanoseconds; empty
-     * if it is not used.
+     * Returns how stale the {@code notBefore} of {@link #register} may become, in nanoseconds;
+     * empty if it is not used.
      */
     default OptionalLong syncIntervalNanos() {
         return OptionalLong.empty();
     }
 
     /**
-     * The token for the user who asked here.
+     * Returns the token for a login that this member served.
      *
-     * @throws io.quorate.engine.state.model.EtcdException when this member cannot make one
+     * @throws io.quorate.engine.state.model.EtcdException if this member cannot issue tokens
      */
     String issue(String user, String prefix, Result.Authenticated result);
 
     /**
-     * The log index that must have been applied here before the token can be known; empty for what
-     * is no token at all.
+     * Returns the log index that this member must apply before it can verify a token; empty if the
+     * token is malformed.
      */
     OptionalLong requiredIndex(String token);
 
     /**
-     * Whose token it is; empty for an unknown one or one that is over.
+     * Returns the user of a token; empty if the token is unknown or expired.
      *
-     * @param authRevision now
+     * @param authRevision the current auth revision
      */
     Optional<Caller> caller(String token, long authRevision);
 
-    /** Forgets the tokens of a user. */
+    /** Invalidates the tokens of a user. */
     void invalidate(String user);
 
-    /** Forgets all. */
+    /** Invalidates all tokens. */
     void invalidateAll();
 
-    /** Forgets what is over. */
+    /** Removes expired tokens. */
     void purgeExpired();
 }

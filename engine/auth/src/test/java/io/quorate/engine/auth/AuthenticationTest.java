@@ -26,7 +26,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Simple tokens, on a clock that the test turns. */
+/** Tests token resolution with a fake clock. */
 class AuthenticationTest {
     private static final long TTL = Duration.ofMinutes(5).toNanos();
     private static final long WAIT = Duration.ofSeconds(7).toNanos();
@@ -38,7 +38,7 @@ class AuthenticationTest {
     private long now = Long.MAX_VALUE - WAIT / 2;
     private long index;
 
-    /** The outcome of read index requests; incomplete while the member is partitioned. */
+    /** The outcome of ReadIndex requests; incomplete while the member is partitioned. */
     private CompletableFuture<Void> readIndex = CompletableFuture.completedFuture(null);
 
     private Authentication authentication =

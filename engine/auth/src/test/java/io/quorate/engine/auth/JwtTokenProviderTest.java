@@ -41,14 +41,15 @@ import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** JSON Web Tokens, made and checked. */
+/** Tests issuing and verifying JSON Web Tokens. */
 class JwtTokenProviderTest {
     private static final byte[] NONE = {};
     private static final Duration TTL = Duration.ofMinutes(5);
     private static final Map<JwtAlgorithm, Pair> PAIRS = new EnumMap<>(JwtAlgorithm.class);
 
     /**
-     * Made for this test: by {@code openssl genpkey}, and the others by {@code openssl ecparam}.
+     * Test-only keys: the first from {@code openssl genpkey}, the others from {@code openssl
+     * ecparam}.
      */
     private static final Map<JwtAlgorithm, String> EC_KEYS =
             Map.of(
@@ -88,7 +89,7 @@ class JwtTokenProviderTest {
         boolean rsa =
                 method.family == JwtAlgorithm.Family.RSA
                         || method.family == JwtAlgorithm.Family.RSA_PSS;
-        // Keys of RSA do for all its methods, and take long to make.
+        // RSA keys are slow to generate, so all RSA algorithms share one pair.
         return PAIRS.computeIfAbsent(
                 rsa ? JwtAlgorithm.RS256 : method, JwtTokenProviderTest::generate);
     }
@@ -197,7 +198,7 @@ class JwtTokenProviderTest {
         assertFalse(tokens.caller(token, 42).isPresent());
     }
 
-    /** Made by others, with claims of their own. */
+    /** Covers tokens from other issuers, which may have additional claims. */
     @Test
     void extraClaimsAreIgnoredAndMissingClaimsRejected() {
         assertEquals(
@@ -346,7 +347,10 @@ class JwtTokenProviderTest {
         assertEquals(text, thrown.getMessage());
     }
 
-    /** As openssl wrote keys before PKCS #8; some of those on curves above have that form too. */
+    /**
+     * The format that OpenSSL wrote before PKCS #8. Two of the EC keys above also use a legacy
+     * format.
+     */
     @Test
     void readsPkcs1Keys() {
         Pair keys = pair(JwtAlgorithm.RS256);
@@ -356,7 +360,7 @@ class JwtTokenProviderTest {
                 keys.publicKey);
     }
 
-    /** The JDK writes such files, and {@code openssl ec -no_public}. */
+    /** Such keys are written by the JDK and by {@code openssl ec -no_public}. */
     @Test
     @Tag("FL-76")
     void ecKeyWithoutPublicPointRequiresPublicKey() throws Exception {
@@ -364,8 +368,8 @@ class JwtTokenProviderTest {
         generator.initialize(new ECGenParameterSpec("secp256r1"));
         Pair keys = pair(generator.generateKeyPair());
         assertRejected(
-                "auth: the priv-key of --auth-token does not tell its public key; write that with"
-                        + " openssl pkey -in KEY -pubout -out PUB, and add pub-key=PUB",
+                "auth: the priv-key of --auth-token does not include its public key; extract it"
+                        + " with openssl pkey -in KEY -pubout -out PUB, and add pub-key=PUB",
                 JwtAlgorithm.ES256,
                 keys.privateKey,
                 NONE);
@@ -377,7 +381,10 @@ class JwtTokenProviderTest {
         return Base64.getMimeDecoder().decode(text.replaceAll("-----[^-]*-----", ""));
     }
 
-    /** The key in PKCS #8: what follows the version and the kind. */
+    /**
+     * Returns the private key inside a PKCS #8 structure, which follows the version and the
+     * algorithm.
+     */
     private static byte[] unwrapPkcs8(byte[] pkcs8) {
         int offset = skipHeader(pkcs8, 0);
         offset = skip(pkcs8, offset);

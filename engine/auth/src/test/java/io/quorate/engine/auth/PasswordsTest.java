@@ -24,7 +24,7 @@ final class PasswordsTest {
         assertEquals(10, Passwords.DEFAULT_COST);
     }
 
-    /** All members should use the same cost, but one that was given another is no other cluster. */
+    /** Members should use the same cost, but must interoperate if they do not. */
     @Test
     @Tag("SE-108")
     void verifiesHashWithDifferentCost() {

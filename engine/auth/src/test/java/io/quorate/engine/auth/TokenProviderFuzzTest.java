@@ -26,7 +26,7 @@ class TokenProviderFuzzTest {
     private final TokenProvider simple =
             new SimpleTokenProvider(TTL.toNanos(), () -> 0, new Random(0));
 
-    /** Presents the input as it is, and then its first two lines as a signed header and claims. */
+    /** Presents the input as a token, and then signs its first two lines as a header and claims. */
     @FuzzTarget
     void token(byte[] input) {
         String text = new String(input, UTF_8);

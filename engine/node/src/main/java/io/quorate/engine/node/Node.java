@@ -42,13 +42,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One replica: raft over a log, and the state that follows from it. Two loops do the work, raft's
- * ({@link RaftLoop}) and that of apply ({@link ApplyLoop}); see the README of this module for how a
- * write and a read go through them, and for what happens on each failure.
+ * One member of a cluster: Raft over a log, and the state machine that results from it. Most of the
+ * work is done by the {@link RaftLoop} and the {@link ApplyLoop}. The module's README describes the
+ * write path, the read path and failure handling.
  *
- * <p>All methods are safe for any thread, and may take a turn of raft's loop in it. Futures are
- * completed by the loops, so what depends on them must be short or run elsewhere ({@code
- * thenRunAsync}, or a virtual thread that joins).
+ * <p>Thread-safe. Any method may run one iteration of the Raft loop on the calling thread. Futures
+ * are completed by the event loops, so dependent stages must be short or run elsewhere (use {@code
+ * thenRunAsync}, or join on a virtual thread).
  */
 public final class Node implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -61,19 +61,19 @@ public final class Node implements AutoCloseable {
     private final PeriodicTasks periodicTasks;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean transferLeadershipOnClose = true;
-    // Born by run(), before anybody has the node.
+    // Assigned by run(), before the node is published.
     private Workers.Worker applyWorker;
     private Workers.Worker raftWorker;
     private Workers.Worker lessorWorker;
     private Optional<ElectionTickAdvance> tickAdvance = Optional.empty();
 
     /**
-     * Recovers, bootstraps or replays; returns when the replica runs, which for a cluster of one is
-     * before its election. Log and store belong to the node from now on: {@link #close} closes
-     * them, and so does a start that fails.
+     * Starts a standalone member, bootstrapping or recovering it as needed. Returns once the event
+     * loops are running, which is before the first election. The node takes ownership of the log
+     * and the store: {@link #close} closes them, and so does a failed start.
      *
-     * @throws StorageException when log and state cannot be used; the message names the next step
-     * @throws IllegalArgumentException when the configuration does not fit the data, or itself
+     * @throws StorageException if the log or the state is unusable; the message gives the next step
+     * @throws IllegalArgumentException if the configuration is invalid or does not match the data
      */
     public static Node start(
             NodeConfig config,
@@ -85,9 +85,10 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * As above, for a member of a cluster of several.
+     * Starts a member with the given cluster settings. Otherwise behaves like the standalone
+     * variant.
      *
-     * @throws io.quorate.spi.transport.TransportException when a peer address cannot be bound
+     * @throws io.quorate.spi.transport.TransportException if a peer address cannot be bound
      */
     public static Node start(
             NodeConfig config,
@@ -99,7 +100,7 @@ public final class Node implements AutoCloseable {
         return start(config, cluster, log, store, metrics, listener, NodeRuntime.system());
     }
 
-    /** As above, with clocks and threads by choice. */
+    /** Starts a member with the given cluster settings, clocks and threads. */
     public static Node start(
             NodeConfig config,
             ClusterSettings cluster,
@@ -164,7 +165,7 @@ public final class Node implements AutoCloseable {
                                 ? "to_be_decided"
                                 : ServerVersion.majorMinor(clusterVersion)));
         List<Member> members = components.initialPeers;
-        // Before the loops run, or this would overwrite what they have applied meanwhile.
+        // Before the loops start, or this would overwrite membership changes that they apply.
         components.peers.ifPresent(peers -> peers.update(members));
         Workers workers = runtime.workers();
         applyWorker = workers.start("apply-" + memberHex(), components.apply);
@@ -201,39 +202,46 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Proposes a command to the cluster. The future completes with its result after the local
-     * apply, or with an {@link io.quorate.engine.state.model.EtcdException}: what apply refused it
-     * with; NO_SPACE (SE-46), after the alarm is raised; TOO_MANY_REQUESTS (SE-26) and
-     * REQUEST_TOO_LARGE (SE-40), of which nothing was proposed; TIMEOUT (SE-23) and STOPPED, after
-     * which it may still be applied, at most once. Membership changes are not checked here; see
-     * {@link #reconfigure}.
+     * Proposes a command. The future completes with the result after the command is applied
+     * locally, or fails with an {@link io.quorate.engine.state.model.EtcdException}:
      *
-     * @param caller on whose behalf; its right to it is checked when it is applied
+     * <ul>
+     *   <li>the error with which the state machine rejected the command;
+     *   <li>NO_SPACE, after the alarm has been raised;
+     *   <li>TOO_MANY_REQUESTS or REQUEST_TOO_LARGE, in which case nothing was proposed;
+     *   <li>TIMEOUT or STOPPED, in which case the command may still be applied, at most once.
+     * </ul>
+     *
+     * <p>Use {@link #reconfigure} for membership changes; this method skips the quorum checks.
+     *
+     * @param caller the issuer, whose permissions are checked when the command is applied
      */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
         return components.proposer.propose(command, caller);
     }
 
     /**
-     * As {@link #propose(Command, Caller)} on behalf of nobody, which suffices while auth is off.
+     * Proposes a command without credentials, which suffices while authentication is disabled. See
+     * {@link #propose(Command, Caller)}.
      */
     public CompletableFuture<Result> propose(Command command) {
         return components.proposer.propose(command);
     }
 
     /**
-     * As {@link #propose(Command, Caller)}, while this member leads this term; else NOT_LEADER. On
-     * behalf of the server itself, which may end every lease.
+     * Proposes a command with root permissions, so that it may revoke any lease. Fails with
+     * NOT_LEADER unless this member is the leader of the given term.
      */
     CompletableFuture<Result> propose(Command command, long term) {
         return components.proposer.propose(command, term);
     }
 
     /**
-     * Proposes a membership change after the checks that protect the quorum (RC-01..RC-07). The
-     * future fails with what they say, else ends as that of {@link #propose}. A promotion needs the
-     * leader, which alone knows how far the learner is: any other member asks it (CL-10), and fails
-     * with NO_LEADER when it knows none and with TIMEOUT when that one cannot be asked.
+     * Checks that a membership change does not endanger the quorum, and proposes it. The future
+     * fails with the error of the check, or else completes as for {@link #propose}.
+     *
+     * <p>Only the leader knows a learner's progress, so other members forward a promotion to it.
+     * They fail with NO_LEADER if they know no leader, and with TIMEOUT if it is unreachable.
      *
      * @param change a MemberAdd, MemberRemove, MemberUpdate or MemberPromote
      */
@@ -242,9 +250,9 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * As {@link #reconfigure(Command)}.
+     * Proposes a membership change like {@link #reconfigure(Command)}.
      *
-     * @param token that the caller has shown, for a leader elsewhere, which looks at it itself;
+     * @param token the caller's auth token, which the leader verifies if the request is forwarded;
      *     empty for none
      */
     public CompletableFuture<Result> reconfigure(Command change, String token) {
@@ -265,81 +273,82 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Makes another member the leader. Completes when this member sees it lead, or fails with
-     * NOT_LEADER, BAD_LEADER_TRANSFEREE, TIMEOUT_LEADER_TRANSFER or STOPPED.
+     * Transfers leadership. The future completes when this member sees the target as leader, or
+     * fails with NOT_LEADER, BAD_LEADER_TRANSFEREE, TIMEOUT_LEADER_TRANSFER or STOPPED.
      *
-     * @param target a voting member
+     * @param target the ID of a voting member
      */
     public CompletableFuture<Void> moveLeader(long target) {
         return components.leadershipTransfer.transferTo(target);
     }
 
     /**
-     * A picture of raft as JSON, to look for faults (HT-14): this member's term, vote, indexes and
-     * role, and on a leader how far each member is. Fails with STOPPED.
+     * Returns the Raft status as JSON, for debugging: term, vote, indexes and role, and on the
+     * leader the progress of each member. Fails with STOPPED.
      */
     public CompletableFuture<String> raftStatusJson() {
         return raftStatus().thenApply(RaftStatusJson::of);
     }
 
-    /** A picture of raft, taken between two turns of its thread. */
+    /** Returns the Raft status, captured by the Raft loop. */
     CompletableFuture<RaftStatus> raftStatus() {
         return components.inbox.status();
     }
 
     /**
-     * Completes when the local state is at least as new as every write acknowledged before the call
-     * (read index, then local apply), or with an {@link
-     * io.quorate.engine.state.model.EtcdException}: TIMEOUT or STOPPED. Concurrent calls share a
-     * round.
+     * Returns a future that completes when the local state includes every write acknowledged before
+     * this call, so that a subsequent local read is linearizable. Concurrent calls share one
+     * ReadIndex round. Fails with an {@link io.quorate.engine.state.model.EtcdException}: TIMEOUT,
+     * LEADER_CHANGED or STOPPED.
      */
     public CompletableFuture<Void> readBarrier() {
         return components.inbox.readBarrier();
     }
 
     /**
-     * Grants a lease, as {@link #propose} a command.
+     * Grants a lease. The future completes as for {@link #propose}.
      *
-     * @param id 0 for one that this member picks (LE-02)
-     * @param ttlSeconds raised to {@link #minLeaseTtl} (LE-04)
-     * @param caller as for {@link #propose(Command, Caller)}
+     * @param id the lease ID, or 0 to generate one
+     * @param ttlSeconds the TTL, raised to at least {@link #minLeaseTtl}
+     * @param caller the issuer, whose permissions are checked when the grant is applied
      */
     public CompletableFuture<Result> grantLease(long id, long ttlSeconds, Caller caller) {
         return components.leases.grant(id, ttlSeconds, caller);
     }
 
-    /** As {@link #grantLease(long, long, Caller)} on behalf of nobody. */
+    /** Grants a lease without credentials. See {@link #grantLease(long, long, Caller)}. */
     public CompletableFuture<Result> grantLease(long id, long ttlSeconds) {
         return grantLease(id, ttlSeconds, Caller.ANONYMOUS);
     }
 
-    /** The users of the tokens that callers show. */
+    /** Returns the component that resolves auth tokens to users. */
     public Authentication authentication() {
         return components.authentication;
     }
 
-    /** The shortest lease, in seconds: one and a half election timeouts (LE-04). */
+    /** Returns the minimum lease TTL in seconds, which is 1.5 election timeouts. */
     public long minLeaseTtl() {
         return config.minLeaseTtl();
     }
 
     /**
-     * Renews a lease; the seconds that it was given, 0 when there is no such lease (LE-07). One
-     * that is over is waited for until it is revoked (SE-76). Nothing goes into the log. Ends with
-     * an {@link io.quorate.engine.state.model.EtcdException} when no leader answers in time:
-     * TIMEOUT, TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED. Any member may be asked; it asks the
-     * leader (LE-09).
+     * Renews a lease, normally without writing to the log. A follower forwards the request to the
+     * leader. If the lease has expired, the future waits for its revocation.
+     *
+     * @return the TTL in seconds, or 0 if the lease does not exist. Fails with an {@link
+     *     io.quorate.engine.state.model.EtcdException} if no leader responds in time: TIMEOUT,
+     *     TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED
      */
     public CompletableFuture<Long> renewLease(long id) {
         return components.leases.renew(id);
     }
 
     /**
-     * Answers another member that asks this one, as the leader, to renew a lease: the body of POST
-     * /leases and of its answer, in etcd's messages. Fails with LEASE_NOT_FOUND; with NOT_LEADER,
-     * also when this member ceases to lead meanwhile; as {@link #renewLease}.
+     * Handles a renewal that a follower forwarded to {@code POST /leases}. The request and response
+     * bodies are etcd's protobuf messages. The future fails with LEASE_NOT_FOUND, with NOT_LEADER
+     * if this member is not the leader or loses leadership, or as for {@link #renewLease}.
      *
-     * @throws IllegalArgumentException for bytes that are no such request
+     * @throws IllegalArgumentException if the request is malformed
      */
     public CompletableFuture<byte[]> handleLeaseRenewal(byte[] request) {
         return components.leases.handleRenewal(request);
@@ -359,69 +368,70 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * As {@link #handleLeaseRenewal}, for POST /leases/internal: how long a lease still lives, and
-     * its keys when they are asked for.
+     * Handles a time-to-live query that a follower forwarded to {@code POST /leases/internal}. The
+     * response includes the attached keys if requested. Fails like {@link #handleLeaseRenewal}.
      */
     public CompletableFuture<byte[]> handleLeaseTimeToLive(byte[] request) {
         return components.leases.handleTimeToLive(request);
     }
 
     /**
-     * How long a lease still lives, empty when there is none (LE-10); as new as every change
-     * acknowledged before the call, and not newer than this member's state afterwards. Ends with an
-     * {@link io.quorate.engine.state.model.EtcdException} when no leader answers in time: TIMEOUT,
-     * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED. Any member may be asked; it asks
-     * the leader (LE-11).
+     * Returns the time to live of a lease, or empty if it does not exist. A follower forwards the
+     * request to the leader. The result reflects every change acknowledged before the call, and the
+     * local state is at least as recent when the future completes. Fails with an {@link
+     * io.quorate.engine.state.model.EtcdException} if no leader responds in time: TIMEOUT,
+     * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED.
      */
     public CompletableFuture<Optional<LeaseTimeToLive>> leaseTimeToLive(long id) {
         return components.leases.timeToLive(id);
     }
 
-    /** Ids of all leases; on the leader those that end first come first (LE-12). */
+    /** Returns the IDs of all leases. The leader sorts them by expiry time. */
     public List<Long> leases() {
         return components.leases.ids();
     }
 
-    /** The applied state, to read from. It is not to be changed by anybody but this node. */
+    /** Returns the state machine for reading. Only this node may modify it. */
     public StateMachine state() {
         return components.state;
     }
 
     /**
-     * The alarms that are raised. A member whose disk is full shows its own NOSPACE at once, though
-     * it may have no space yet to raise it for all.
+     * Returns the active alarms. A member with a full disk includes its own NOSPACE alarm even if
+     * it could not replicate the alarm yet.
      */
     public List<Alarm> alarms() {
         return components.disk.alarms();
     }
 
     /**
-     * The hash of the keys up to a revision, see {@link StateMachine#hashKv}. Takes as long as
-     * reading them.
+     * Hashes the keys up to a revision; see {@link StateMachine#hashKv}. Blocks while it reads
+     * them.
      */
     public KvHash hashKv(long revision) {
         return components.maintenance.hashKv(revision);
     }
 
-    /** The hash of the whole store, see {@link StateMachine#hash}. */
+    /** Hashes the whole store; see {@link StateMachine#hash}. */
     public StoreHash hash() {
         return components.maintenance.hash();
     }
 
     /**
-     * Gives the space that compaction freed back to the file system (MA-10). Writes wait meanwhile,
-     * reads do not. An error of the storage stops the member.
+     * Returns the space freed by compaction to the file system. Writes wait meanwhile; reads do
+     * not. A storage error stops the member.
      */
     public void defragment() {
         components.maintenance.defragment();
     }
 
     /**
-     * Gets a page of another member's peer address, with this member's peer certificate. Blocks.
+     * Sends a GET request to a peer URL with this member's peer certificate, and returns the
+     * response body. Blocks.
      *
-     * @param path with a slash in front
-     * @param timeout for the whole request
-     * @throws IOException when there is no answer, or another than 200
+     * @param path the path, beginning with a slash
+     * @param timeout the limit for the whole request
+     * @throws IOException if there is no response or its status is not 200
      */
     public byte[] getFromPeer(String url, String path, Duration timeout) throws IOException {
         return components.peerClient.send(
@@ -430,7 +440,7 @@ public final class Node implements AutoCloseable {
                         .withHeader("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
     }
 
-    /** A picture of this replica. */
+    /** Returns the current status of this member. */
     public NodeStatus status() {
         RaftLoop.View view = components.raft.view();
         return new NodeStatus(
@@ -447,32 +457,35 @@ public final class Node implements AutoCloseable {
                 components.state.members());
     }
 
-    /** How long a member waits for a leader before it stands for election itself, at least. */
+    /** Returns the minimum time without a leader after which this member campaigns. */
     public Duration electionTimeout() {
         return config.electionTimeout();
     }
 
-    /** Id of the cluster, unsigned. */
+    /** Returns the cluster ID, unsigned. */
     public long clusterId() {
         return components.identity.clusterId();
     }
 
-    /** Id of this member, unsigned. */
+    /** Returns the member ID, unsigned. */
     public long memberId() {
         return components.identity.memberId();
     }
 
-    /** The raft term. */
+    /** Returns the current Raft term. */
     public long term() {
         return components.raft.view().term();
     }
 
-    /** Member id of the leader, 0 when there is none. */
+    /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
         return components.raft.view().leader();
     }
 
-    /** How long this member has known its leader; empty before the first. */
+    /**
+     * Returns the time since this member learned of the latest leader, or empty if it has not seen
+     * one.
+     */
     public Optional<Duration> leaderAge() {
         OptionalLong elected = components.raft.leaderChangedAt();
         return elected.isEmpty()
@@ -481,35 +494,35 @@ public final class Node implements AutoCloseable {
                         Duration.ofNanos(runtime.nanoTime().getAsLong() - elected.getAsLong()));
     }
 
-    /** What this member sent to extend the logs of others, and got to extend its own. */
+    /** Returns the statistics of sent and received append messages. */
     public AppendStatistics appendStatistics() {
         return components.appendStatistics;
     }
 
-    /** Whether this member is a learner, as far as it knows. */
+    /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
         return components.raft.view().conf().learners().contains(components.identity.memberId());
     }
 
-    /** Highest log index known to be committed. */
+    /** Returns the highest log index known to be committed. */
     public long committedIndex() {
         return components.raft.view().commit();
     }
 
-    /** Highest log index whose effects reads see. */
+    /** Returns the highest log index that is visible to reads. */
     public long appliedIndex() {
         return components.apply.applied().index();
     }
 
-    /** Proposals of this member that wait for their outcome. */
+    /** Returns the number of local proposals in flight. */
     public int pendingProposals() {
         return components.proposer.pendingCount();
     }
 
     /**
-     * Completes when this member has published itself to the cluster, which etcd takes as the
-     * moment to serve clients, and knows the cluster version; with STOPPED when the member ends
-     * before.
+     * Returns a future that completes when this member has published its attributes and knows the
+     * cluster version. This is when etcd starts serving clients. Fails with STOPPED if the member
+     * stops first.
      */
     public CompletableFuture<Void> ready() {
         return components.publisher.ready();
@@ -524,21 +537,22 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Stops the member because of a failure that was found outside a call, such as one that a
-     * backend reports through its environment. The listener hears of the first one only.
+     * Stops the member because of an asynchronous failure, such as one that a storage backend
+     * reports. Only the first failure is passed to the listener.
      */
     public void fail(Throwable cause) {
         components.shutdown.fail(cause);
     }
 
-    /** Lets {@link #close} name no heir, and wait for none: for a member whose peers stop too. */
+    /**
+     * Makes {@link #close} skip the leadership transfer. Use it when the whole cluster is shutting
+     * down.
+     */
     public void skipLeadershipTransfer() {
         transferLeadershipOnClose = false;
     }
 
-    /**
-     * The member has failed: nobody waits for an answer any more, and the loops end by themselves.
-     */
+    /** Fails all pending requests and signals the loops to stop, without waiting for them. */
     private void halt() {
         failPendingRequests();
         components.raft.post(RaftEvent.Signal.STOP);
@@ -555,8 +569,8 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Orderly stop: proposals and reads in flight fail with STOPPED, what was applied is forced to
-     * disk, and log and store are closed. A second call does nothing.
+     * Shuts down gracefully: fails proposals and reads in flight with STOPPED, flushes the applied
+     * state, and closes the log and the store. Idempotent.
      */
     @Override
     public void close() {
@@ -577,7 +591,7 @@ public final class Node implements AutoCloseable {
         lessorWorker.join();
         components.raft.stop();
         raftWorker.join();
-        // After the raft thread, which hands out the work.
+        // Only after the Raft thread, which feeds the apply loop, has stopped.
         components.apply.stop();
         applyWorker.join();
         components.state.close();
@@ -586,7 +600,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Closes log and store unless told to keep them. */
+    /** Closes the log and the store unless ownership was released. */
     private static final class CloseGuard implements AutoCloseable {
         private final RaftLog log;
         private final StateStore store;

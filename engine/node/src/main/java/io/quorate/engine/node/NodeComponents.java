@@ -76,29 +76,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Puts a {@link Node} together: opens the state, finds out the member's identity ({@link
- * Bootstrap}), and makes each part out of those before it. Nothing runs yet afterwards, but for the
- * transport, whose messages wait in the mailbox of the raft loop.
+ * Creates and wires the components of a {@link Node}. It opens the state machine, determines the
+ * member's identity ({@link Bootstrap}) and constructs each component from the preceding ones.
+ * Afterwards only the transport is running; its messages wait in the mailbox of the Raft loop.
  *
- * <p>The raft loop comes late, for it calls nearly all others. What these want to know of it they
- * ask by a method of this class, and not before the loops run.
+ * <p>The Raft loop is created late because it calls most other components. They query it through
+ * methods of this class, and only after the loops have started.
  *
- * <p>In the thread that starts the member.
+ * <p>The constructor runs on the thread that starts the member.
  */
 final class NodeComponents {
-    /** How often the leader notes what is left of leases (SE-74). */
+    /** How often the leader checkpoints the remaining TTL of leases. */
     private static final Duration LEASE_CHECKPOINT_INTERVAL = Duration.ofMinutes(5);
 
-    /** How long an answer about a lease waits for this member to apply what is committed. */
+    /** How long a lease request waits for this member to apply the committed entries. */
     private static final Duration LEASE_APPLY_TIMEOUT = Duration.ofSeconds(1);
 
-    /** What one message to another member carries, at most (RA-05). */
+    /** Maximum size of the entries in one append message. */
     private static final long MAX_MESSAGE_BYTES = 1 << 20;
 
     private static final long MAX_APPLY_BYTES = 16 << 20;
     private static final int MAX_INFLIGHT_MESSAGES = 512;
 
-    // What raft is told by position.
+    // Names for the positional arguments of RaftConfig.
     private static final int HEARTBEAT_TICKS = 1;
     private static final boolean ASYNC_STORAGE_WRITES = true;
     private static final long NO_LIMIT = 0;
@@ -145,8 +145,11 @@ final class NodeComponents {
     private final TimeoutClassifier timeoutClassifier;
 
     /**
-     * @param halt stops the parts of a member that has failed
-     * @throws RuntimeException as {@link Node#start} does; log and store are the caller's then
+     * Creates all components.
+     *
+     * @param halt stops the components after a fatal error
+     * @throws RuntimeException as {@link Node#start} does; the caller must then close the log and
+     *     the store
      */
     NodeComponents(
             NodeConfig config,
@@ -169,7 +172,7 @@ final class NodeComponents {
                         StateOptions.DEFAULT,
                         task -> runtime.workers().execute("watch-dispatch", task));
 
-        // The identity of this member, and what it begins with.
+        // Identity and initial state.
         var etcdPeers = new EtcdApplySettings(config.minLeaseTtl(), cluster.maxLearners());
         var modeSwitch =
                 new CompatibilityModeSwitch(
@@ -186,7 +189,7 @@ final class NodeComponents {
         long memberId = identity.memberId();
         Duration timeout = config.requestTimeout();
 
-        // How it ends; and the ways to the raft loop.
+        // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
         this.inbox = new RaftInbox(events, nanoTime, timeout.toNanos(), shutdown::isStopping);
         var ids = new RequestIdGenerator(memberId, runtime.wallClock().millis());
@@ -209,7 +212,7 @@ final class NodeComponents {
                         nanoTime,
                         shutdown::isStopping);
 
-        // What looks after the state. Nobody is served by one that is found corrupt.
+        // Maintenance. A member that fails the initial corruption check serves no requests.
         this.maintenance = new MaintenanceOperations(state, registry, nanoTime, shutdown::fail);
         this.peerClient =
                 new PeerHttpClient(
@@ -229,7 +232,7 @@ final class NodeComponents {
             checker.initialCheck();
         }
 
-        // What goes on over time: the member's place in the cluster, leases, tokens.
+        // Publication, cluster version, leases and authentication.
         this.publisher =
                 new MemberPublisher(identity, config, timeout, this::publish, shutdown::isStopping);
         var versions = new PeerVersionClient(memberId, state::members, peerClient);
@@ -261,7 +264,7 @@ final class NodeComponents {
                         timeout,
                         inbox::readBarrier);
 
-        // Raft over the log, the other members, and the two loops.
+        // Raft, the peers, and the Raft and apply loops.
         var snapshots =
                 new OutgoingSnapshots(
                         state::view,
@@ -291,7 +294,7 @@ final class NodeComponents {
         this.raft = raftLoop(rawNode, bootstrap, storage, snapshots, ids.next());
         this.timeoutClassifier = new TimeoutClassifier(config, raft, reconfigValidator);
 
-        // What callers ask for that takes more than a proposal.
+        // Operations that need more than one proposal.
         this.leadershipTransfer =
                 new LeadershipTransfer(memberId, timeout, reconfigValidator, raft, inbox, nanoTime);
         this.promoter =
@@ -314,7 +317,10 @@ final class NodeComponents {
                         nanoTime);
     }
 
-    /** The first sync point for tokens: a member that serves clients accepts new ones. */
+    /**
+     * Publishes the member's attributes. This is also the first sync point for auth tokens, so a
+     * member that serves clients accepts new tokens.
+     */
     private CompletableFuture<Result> publish(Command attributes) {
         return authentication.sync(() -> proposer.proposeIdempotent(attributes));
     }
@@ -339,12 +345,12 @@ final class NodeComponents {
         apply.retryCommit();
     }
 
-    /** Entries that are committed and not yet applied. */
+    /** Returns the number of entries that are committed but not yet applied. */
     private long backlog() {
         return raft.view().commit() - apply.applied().index();
     }
 
-    /** Begins what a replica does by itself now and then. */
+    /** Starts automatic compaction and the periodic corruption checks. */
     PeriodicTasks startPeriodicTasks() {
         return new PeriodicTasks(
                 config.maintenance(),
@@ -516,7 +522,7 @@ final class NodeComponents {
                 new RaftCallbacks());
     }
 
-    /** What a promotion asks of this replica. */
+    /** Gives the learner promoter access to this member. */
     private final class PromotionHost implements LearnerPromoter.Host {
         @Override
         public long leader() {
@@ -539,7 +545,7 @@ final class NodeComponents {
         }
     }
 
-    /** What raft's decisions set off in the other parts. */
+    /** Forwards the output of the Raft loop to the other components. */
     private final class RaftCallbacks implements RaftLoop.Callbacks {
         @Override
         public void apply(List<Entry> entries, List<Message> responses) {

@@ -1,16 +1,16 @@
 package io.quorate.engine.node;
 
-/** Hears about the end of a replica. */
+/** Notified when a member has to stop. */
 public interface NodeListener {
     /**
-     * The member must stop: a broken disk, a corrupt state, or a fault of the process such as an
-     * {@link OutOfMemoryError}. Called once, from a thread of the replica; must not block on it.
+     * Reports a fatal error, such as a disk failure, corruption or an {@link OutOfMemoryError}.
+     * Called once, on a thread of the member; must not wait for the member.
      */
     void failed(Throwable cause);
 
     /**
-     * The member was removed from its cluster and must end; its data is of no use any more (EX-03).
-     * Called once, from a thread of the replica; must not block on it.
+     * Reports that the member was removed from the cluster and must be closed. Its data can no
+     * longer be used. Called once, on a thread of the member; must not wait for the member.
      */
     default void removed() {}
 }

@@ -5,19 +5,19 @@ import io.quorate.engine.state.model.Member;
 import java.util.List;
 
 /**
- * A picture of a replica; cheap to take, from any thread.
+ * An immutable snapshot of a member's status.
  *
- * @param clusterId unsigned (ID-02)
- * @param memberId unsigned (ID-01)
- * @param leader member id of the leader, 0 when there is none
- * @param term raft term
- * @param committedIndex highest log index known to be committed
- * @param appliedIndex highest log index whose effects reads see
- * @param learner whether this member has no vote
- * @param dbSize bytes of the state on disk
- * @param dbSizeInUse bytes of the state that hold live data
- * @param clusterVersion such as {@code 3.7.0}, empty until the cluster has agreed on one
- * @param members ids ascending, unsigned
+ * @param clusterId the cluster ID, unsigned
+ * @param memberId the member ID, unsigned
+ * @param leader the ID of the leader, or 0 if none is known
+ * @param term the Raft term
+ * @param committedIndex the highest log index known to be committed
+ * @param appliedIndex the highest log index that is visible to reads
+ * @param learner whether this member is a learner
+ * @param dbSize the size of the state on disk, in bytes
+ * @param dbSizeInUse the bytes of the state that hold live data
+ * @param clusterVersion such as {@code 3.7.0}; empty until the cluster has set one
+ * @param members all members, sorted by unsigned ID
  */
 public record NodeStatus(
         long clusterId,

@@ -52,16 +52,20 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The other members: their addresses, by the state's membership, and the messages to and from them.
+ * Keeps the transport's peers in sync with the cluster membership, and passes messages between the
+ * transport and the Raft loop.
  *
- * <p>A member that nobody here has heard of yet is answered nevertheless, at the URLs that it
- * names: it may have been added by entries that have not come here, and this member may need it to
- * get them. Members that were removed are told so and get nothing else.
+ * <p>An unknown member is accepted and dialed at the URLs that it announces. It may have been added
+ * by entries that this member has not received yet, and may be needed to receive them. Removed
+ * members are rejected and told why.
  */
 final class PeerManager implements PeerSender, AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** Ids in {@link #lastWarnings}. Whatever reaches the peer port can name any number of them. */
+    /**
+     * Bounds {@link #lastWarnings}, because any client of the peer port can claim arbitrary member
+     * IDs.
+     */
     private static final int MAX_LOGGED_PEERS = 256;
 
     /** Ticks between two checks for peers whose recorded URLs may be stale. */
@@ -78,24 +82,26 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final SnapshotFormat format;
     private final Transport transport;
 
-    // Raft thread only: what waits for the flush, by member.
+    // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
     private final Map<Long, List<byte[]>> unsent = new LinkedHashMap<>();
 
-    // Guarded by this: the peers that the transport has.
+    // Guarded by this: the peers registered with the transport.
     private final Map<Long, Peer> known = new HashMap<>();
     // Guarded by this: the members as last recorded, and as they described themselves when dialing.
     private final Map<Long, Peer> recorded = new HashMap<>();
     private final Map<Long, Peer> announced = new HashMap<>();
     private int ticks;
     private final Semaphore receiving = new Semaphore(1);
-    // What was logged of a peer last, so that a refusal at each attempt is one line.
+    // The last warning per peer, so that repeated rejections are logged once.
     private final Map<Long, String> lastWarnings = new ConcurrentHashMap<>();
 
     /**
-     * @param peerUrls of this member
-     * @param raft takes messages
-     * @param onRemoved called when a peer says that this member was removed; may be called
-     *     repeatedly
+     * Opens the transport.
+     *
+     * @param peerUrls the peer URLs of this member
+     * @param raft receives the incoming messages
+     * @param onRemoved called, possibly repeatedly, when a peer reports that this member was
+     *     removed
      */
     PeerManager(
             LogIdentity identity,
@@ -116,8 +122,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.metrics = metrics;
         this.nanoTime = nanoTime;
         this.appendStatistics = new AppendStatistics(nanoTime);
-        // Others may call as soon as it is open; threads that need the transport for them wait
-        // until then.
+        // Peers can connect as soon as the transport is open. The lock holds their threads until
+        // the field is assigned.
         synchronized (this) {
             this.transport =
                     transportFactory.open(
@@ -127,13 +133,13 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
     }
 
-    /** Makes these, but for this member itself, the peers; others are let go. */
+    /** Sets the peers to the given members, excluding this one, and drops removed members. */
     synchronized void update(List<Member> members) {
         Map<Long, Peer> desired = new HashMap<>();
         for (Member member : members) {
             if (member.peerUrls().stream().allMatch(url -> MemberUrl.tryParse(url).isEmpty())) {
-                // Its last address, or the one that it connects from, stays in use. Otherwise a
-                // running voter would be cut off, and the repair might find no quorum.
+                // Keep using its previous or announced address. Otherwise a running voter would be
+                // cut off, and the repair might not reach a quorum.
                 warnOnce(
                         member.id(),
                         "member has no valid peer URL; correct it with \"etcdctl member update\""
@@ -144,7 +150,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
         recorded.clear();
         recorded.putAll(desired);
-        // A stranger that wrote to this member stays until it is known to be removed.
+        // An unknown peer that has connected is kept until it is known to be removed.
         known.forEach((id, peer) -> {
             if (!state.isRemovedMember(id)) {
                 desired.putIfAbsent(id, peer);
@@ -251,7 +257,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 snapshot.index());
     }
 
-    /** The rows of a view, on their way. */
+    /** Streams a read view as a snapshot body. */
     private record ViewBody(ReadView view, SnapshotFormat format) implements SnapshotBody {
         @Override
         public void writeTo(OutputStream out) throws IOException {
@@ -264,7 +270,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
     }
 
-    /** {@link System#nanoTime} since when a peer is connected; empty when it is not. */
+    /**
+     * Returns the {@link System#nanoTime} at which a peer connected, or empty if it is
+     * disconnected.
+     */
     OptionalLong connectedSince(long id) {
         return transport.connectedSince(id);
     }
@@ -278,7 +287,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         return appendStatistics;
     }
 
-    /** How many others messages get through to. */
+    /** Returns the number of connected peers. */
     synchronized int activeCount() {
         return (int) known.keySet().stream().filter(id -> connectedSince(id).isPresent()).count();
     }
@@ -310,7 +319,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         return Long.toHexString(id);
     }
 
-    /** What the transport tells. */
+    /** Handles the callbacks of the transport. */
     private final class InboundHandler implements PeerHandler {
         @Override
         public Optional<RejectionReason> admit(Peer from) {
@@ -372,12 +381,15 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
         }
 
-        /** One at a time: a state takes in one other. */
+        /**
+         * Receives one snapshot at a time, because the state store supports only one open
+         * installer.
+         */
         @Override
         public CompletableFuture<Void> receiveSnapshot(long from, byte[] header, InputStream body)
                 throws IOException {
             if (!receiving.tryAcquire()) {
-                throw new IOException("another snapshot is coming in; this one comes later");
+                throw new IOException("another snapshot is being received; retry later");
             }
             CompletableFuture<Void> outcome = null;
             SnapshotMetrics.Transfer transfer = metrics.receiving(from);
@@ -385,11 +397,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
             try {
                 outcome = receive(from, decodeSnapshotHeader(header), body);
             } catch (StorageException e) {
-                // The sender tries again.
+                // The sender will retry.
                 if (e instanceof StorageException.NoSpaceException noSpace) {
                     disk.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
                 }
-                throw new IOException("the storage does not take it: " + e.getMessage(), e);
+                throw new IOException("cannot store the snapshot: " + e.getMessage(), e);
             } finally {
                 if (outcome == null) {
                     transfer.end(false, nanoTime.getAsLong() - start);
@@ -459,8 +471,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         @Override
         public void onRejected(long memberId, RejectionReason reason, String explanation) {
             if (reason == RejectionReason.CLUSTER_ID_MISMATCH) {
-                // Etcd has words of its own for the caller of a stranger, and for the one that a
-                // stranger calls (EX-08).
+                // etcd logs different messages on the dialing side and on the accepting side.
                 boolean known;
                 synchronized (PeerManager.this) {
                     known = PeerManager.this.known.containsKey(memberId);

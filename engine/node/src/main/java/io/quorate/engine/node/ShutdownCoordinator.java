@@ -13,20 +13,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How a member ends, which is one of three ways:
+ * Coordinates the three ways in which a member stops:
  *
- * <pre>
- * in order:   {@link #begin}                                      by {@link Node#close}
- * at once:    {@link #fail}     -> halt -> the listener hears     a broken disk, a fault of the process
- * by removal: {@link #removed}  -> some ticks -> the listener hears, and closes the node
- * </pre>
+ * <ul>
+ *   <li>Gracefully: {@link Node#close} calls {@link #begin}.
+ *   <li>On a fatal error: {@link #fail} halts the components and then notifies the listener.
+ *   <li>On removal: {@link #onRemoved} notifies the listener after a delay, and the listener closes
+ *       the node.
+ * </ul>
  *
- * Any thread, but for {@link #tick}, which is the ticker's.
+ * <p>Thread-safe, except that only the ticker thread may call {@link #tick}.
  */
 final class ShutdownCoordinator {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** What a removed member waits before it ends, so that its last answers get out (EX-03). */
+    /** How long a removed member keeps running, so that its last responses are delivered. */
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
 
     private final String memberHex;
@@ -35,14 +36,16 @@ final class ShutdownCoordinator {
     private final Runnable halt;
     private final AtomicBoolean failureReported = new AtomicBoolean();
     private final AtomicBoolean removed = new AtomicBoolean();
-    // Ticks until the listener hears of the removal; negative for never.
+    // Ticks until the listener is notified of the removal; negative if no notification is due.
     private final AtomicLong removalTicks = new AtomicLong(-1);
     private volatile boolean stopping;
     private volatile boolean failed;
 
     /**
-     * @param tick between two calls of {@link #tick}
-     * @param halt stops the parts of a member that has failed, without waiting for them
+     * Creates a coordinator.
+     *
+     * @param tick the interval between calls of {@link #tick}
+     * @param halt stops the components after a failure, without waiting for them
      */
     ShutdownCoordinator(long memberId, Duration tick, NodeListener listener, Runnable halt) {
         this.memberHex = Long.toHexString(memberId);
@@ -51,27 +54,27 @@ final class ShutdownCoordinator {
         this.halt = halt;
     }
 
-    /** Whether the member ends: callers that ask for anything from now on get STOPPED. */
+    /** Returns whether the member is stopping. New requests then fail with STOPPED. */
     boolean isStopping() {
         return stopping;
     }
 
-    /** Whether it ends by a failure: nothing more is applied or written. */
+    /** Returns whether the member has failed. Nothing is applied or written afterwards. */
     boolean hasFailed() {
         return failed;
     }
 
-    /** Whether the member is known to be removed from its cluster. */
+    /** Returns whether the member is known to have been removed from the cluster. */
     boolean isRemoved() {
         return removed.get();
     }
 
-    /** The member ends in order. */
+    /** Begins a graceful shutdown. */
     void begin() {
         stopping = true;
     }
 
-    /** As {@link Node#fail}. */
+    /** Implements {@link Node#fail}. */
     void fail(Throwable cause) {
         if (!failureReported.compareAndSet(false, true)) {
             return;
@@ -90,28 +93,28 @@ final class ShutdownCoordinator {
         listener.failed(root);
     }
 
-    /** Each of these ends the process; none is repaired by going on (EX-11). */
+    /** Returns the log message for a fatal error, with the operator's next step. */
     private static String failureMessage(Throwable cause) {
         return switch (cause) {
             case StorageException.NoSpaceException e ->
                     "no space left for the Raft log or the state; free space on the disk of the"
-                            + " data directory, then start this member again";
+                            + " data directory, then restart this member";
             case StorageException.CorruptionException e
                     when e.getCause() instanceof UnknownEffectException ->
-                    "this member stops before an entry whose effect on the others it does not know;"
-                            + " its data is sound; see \"When a member stops\" in"
+                    "stopping before a log entry that this release cannot apply exactly as the"
+                            + " other members do; the data is intact; see \"When a member stops\" in"
                             + " docs/operations/migrate-from-etcd.md";
             case StorageException.CorruptionException e ->
-                    "durable data is not what was written; restore this member from a backup, or"
-                            + " remove it from the cluster and add it anew";
+                    "data corruption detected; restore this member from a backup, or"
+                            + " remove it from the cluster and add it again";
             case StorageException e ->
-                    "the storage failed; check the disk of the data directory, then start this"
-                            + " member again";
-            default -> "this member failed and stops";
+                    "storage failure; check the disk of the data directory, then restart this"
+                            + " member";
+            default -> "stopping after a fatal error";
         };
     }
 
-    /** The member was removed from its cluster, as its state or another member says (EX-03). */
+    /** Handles the removal of this member, as learned from the state or from a peer. */
     void onRemoved() {
         if (!removed.compareAndSet(false, true)) {
             return;
@@ -128,7 +131,7 @@ final class ShutdownCoordinator {
         removalTicks.set(Math.max(1, REMOVAL_DELAY.dividedBy(tick)));
     }
 
-    /** A tick of raft's clock. */
+    /** Advances the removal delay by one tick. */
     void tick() {
         if (removalTicks.get() >= 0 && removalTicks.getAndDecrement() == 0) {
             listener.removed();

@@ -111,7 +111,7 @@ final class ClusterIT {
                 leader = cluster.leaderOtherThan(candidate);
             }
             assertTrue(cluster.hashesMatch());
-            // No member campaigns by itself, and the leader has heard that all have its log.
+            // Without ticks no member campaigns, and the leader knows that all have its log.
             cluster.stopTicks();
             TestMember.await(leader.put("key", "value"));
             assertTrue(cluster.hashesMatch());
@@ -119,13 +119,16 @@ final class ClusterIT {
             disk.stall();
             var unused = leader.node.moveLeader(candidate.id());
             until(() -> candidate.node.term() == term + 1);
-            // Answered after the turn in which it became a candidate.
+            // Completes after the iteration in which it became a candidate.
             TestMember.await(candidate.node.raftStatus());
             for (Replica other : cluster.replicas.values()) {
                 if (other != candidate) {
                     cluster.network.awaitDelivery(other.id());
                     TestMember.await(other.node.raftStatus());
-                    assertEquals(term, other.node.term(), "somebody was asked");
+                    assertEquals(
+                            term,
+                            other.node.term(),
+                            "a vote request was sent before the term was durable");
                 }
             }
             disk.release();
@@ -143,10 +146,10 @@ final class ClusterIT {
             assertTrue(cluster.hashesMatch());
             CountDownLatch deliver = new CountDownLatch(1);
             cluster.network.holdMessages(follower.id(), deliver);
-            // So nothing else brings the follower to it.
+            // No tick can start the second round.
             cluster.stopTicks();
             CompletableFuture<Void> first = follower.node.readBarrier();
-            // Answered in the turn that starts the round of the first read, or in a later one.
+            // Completes in the iteration that starts the first round, or later.
             TestMember.await(follower.node.raftStatus());
             CompletableFuture<Void> second = follower.node.readBarrier();
             assertFalse(first.isDone());
@@ -169,11 +172,11 @@ final class ClusterIT {
                 writes.add(leader.put("key" + i, "value"));
             }
             writes.forEach(TestMember::await);
-            // By then it has tried to be elected.
+            // By now it has campaigned.
             until(() -> isolated.node.leader() == 0);
             cluster.network.rejoin(isolated.id());
             assertEquals("value", isolated.get("key199"));
-            // A member that comes back does not unseat the leader, thanks to pre-vote.
+            // With pre-vote, a rejoining member does not depose the leader.
             assertEquals(term, leader.node.term());
             assertTrue(cluster.hashesMatch());
         }
@@ -191,7 +194,7 @@ final class ClusterIT {
             CompletableFuture<Void> reading = leader.node.readBarrier();
             others.forEach(other -> cluster.network.rejoin(other.id()));
             TestMember.await(waiting);
-            TestCluster.awaitRead(reading); // or told of another leader
+            TestCluster.awaitRead(reading); // may also fail with LEADER_CHANGED
             assertEquals("value", others.getFirst().get("key"));
         }
     }
@@ -221,7 +224,7 @@ final class ClusterIT {
             Replica leader = cluster.leader();
             Replica lagging = cluster.followers().getFirst();
             cluster.network.blackhole(lagging.id());
-            // Each waits for the one before it, so that each is a message of its own.
+            // Wait for each put, so that each is sent in its own message.
             for (int i = 0; i < 600; i++) {
                 TestMember.await(leader.put("key" + i, "value"));
             }
@@ -280,16 +283,16 @@ final class ClusterIT {
             long term = oldLeader.node.term();
             oldLeader.close();
             Replica newLeader = cluster.leader();
-            // An election after a time-out would have begun with a pre-vote of its own; a transfer
-            // is done by the time that the old leader has stopped.
+            // An election after a timeout would need its own pre-vote; the transfer completes
+            // before the old leader has stopped.
             assertEquals(term + 1, newLeader.node.term());
             TestMember.await(newLeader.put("key", "value"));
         }
     }
 
     /**
-     * Raft takes one change of the membership at a time: the second becomes an empty entry, and its
-     * caller hears what etcd's callers hear.
+     * Raft allows one membership change at a time. The second becomes an empty entry and its caller
+     * times out, as in etcd.
      */
     @Test
     @Tag("T16")
@@ -303,7 +306,7 @@ final class ClusterIT {
             cluster.awaitReady();
             Replica leader = cluster.leader();
             List<Replica> followers = cluster.followers();
-            // Nothing commits, and yet the leader hears that the others are there.
+            // Nothing commits, but the followers still respond to heartbeats.
             followers.forEach(follower -> logs.get(follower.name).stall());
             CompletableFuture<Result> first = leader.node.reconfigure(addLearner(7));
             TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex());
@@ -353,7 +356,7 @@ final class ClusterIT {
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(pending));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.put("key", "more")));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.node.readBarrier()));
-            // It never goes on: nothing that came later reached its state.
+            // No later entry reached its state.
             assertEquals(1, store.outOfMemoryCommits());
             assertEquals(applied, store.applied().index());
             leader.close();

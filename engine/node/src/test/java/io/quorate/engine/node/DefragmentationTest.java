@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A defragmentation stops nobody. In etcd a member answers no call until it has rewritten its file;
- * docs/reference/performance.md has the longest put of both.
+ * Defragmentation does not block requests, unlike in etcd. docs/reference/performance.md compares
+ * the maximum put latency of both.
  */
 @Timeout(120)
 final class DefragmentationTest {
@@ -35,12 +35,12 @@ final class DefragmentationTest {
     private final CountDownLatch rewriting = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
 
-    // From the second one on, which has two tables to make one of.
+    // Set for the second defragmentation, which has two SSTables to merge.
     private volatile boolean blockMerges;
 
     @TempDir Path directory;
 
-    /** The disk is held in the middle of it: whatever waits for its end would wait for ever. */
+    /** Blocks the disk during defragmentation, so a request that waited for it would hang. */
     @Test
     void servesPutsAndReadsDuringDefragmentation() throws Exception {
         var provider = new FileStorageProvider();

@@ -25,9 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/**
- * Members whose clocks move by hand, and whose election timeouts are all of the shortest length.
- */
+/** Uses manual clocks, and the minimum election timeout on every member. */
 @Tag("RA-06")
 @Timeout(120)
 final class ElectionTickAdvanceTest {
@@ -104,7 +102,7 @@ final class ElectionTickAdvanceTest {
         a.poll();
         a.tick(2);
         a.awaitLeadership();
-        // From then on the leader has nothing to send but heartbeats, and those need its ticks.
+        // From now on the leader sends only heartbeats, and only when it is ticked.
         members.values().forEach(member -> TestMember.await(member.node.ready()));
         a.tick();
         TestCluster.until(() -> b.node.appliedIndex() == a.node.committedIndex());
@@ -124,7 +122,7 @@ final class ElectionTickAdvanceTest {
         return member;
     }
 
-    /** A member of three. */
+    /** One member of a three-member cluster. */
     private final class ManualMember {
         private final Map<Duration, Runnable> scheduled = new HashMap<>();
         private volatile long nanos = 1;
@@ -181,7 +179,7 @@ final class ElectionTickAdvanceTest {
             for (int i = 0; i < count; i++) tick();
         }
 
-        /** Returns when raft has taken it. */
+        /** Ticks once and waits until Raft has processed the tick. */
         private void tick() {
             scheduled.get(TICK).run();
             role();

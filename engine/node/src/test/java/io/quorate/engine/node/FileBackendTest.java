@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/** The same member over real files. */
+/** Tests a single member on the file backend. */
 class FileBackendTest {
     private static final Map<String, String> SMALL_SEGMENTS = Map.of("segment-bytes", "1048576");
 
@@ -45,7 +45,7 @@ class FileBackendTest {
             applied = first.node.appliedIndex();
         }
         try (var second = start(TestMember.CONFIG)) {
-            assertTrue(second.node.appliedIndex() >= applied, "the state needed no replay");
+            assertTrue(second.node.appliedIndex() >= applied, "the state must not need a replay");
             second.ready();
             assertEquals("v1999", text(second.get("k99").value()));
             assertEquals(2_001, second.node.state().revision());
@@ -61,14 +61,14 @@ class FileBackendTest {
             NodeConfig config = TestMember.checkpointEvery(50, 10);
             var member = start(config).ready();
             for (int i = 0; i < written; i++) {
-                assertEquals("v" + i, text(member.get("k" + i).value()), "life " + run);
+                assertEquals("v" + i, text(member.get("k" + i).value()), "run " + run);
             }
             int target = written + random.nextInt(200);
             while (written < target) {
                 await(member.put("k" + written, "v" + written));
                 written++;
             }
-            // The end without the orderly part: no last checkpoint, no hard state.
+            // Stop without the final checkpoint and hard state.
             member.node.fail(new AssertionError("killed"));
             member.close();
             assertEquals("killed", await(member.failure).getMessage());
@@ -92,12 +92,12 @@ class FileBackendTest {
                     writes.add(member.put("k" + i % 10, value));
                 }
                 writes.forEach(TestMember::await);
-                // All revisions but the last ones go, so that what grows is the log alone.
+                // Compact the history, so that only the log grows.
                 long revision = member.node.state().revision();
                 await(member.node.propose(new Command.Compact(revision, true)));
             }
             assertTrue(member.node.appliedIndex() > 8_000);
-            // The log is cut when the state is on the disk, which may take until after the writes.
+            // The log is compacted after the state is flushed, which may finish after the writes.
             until(() -> {
                 await(member.put("k", value));
                 return written.lastIndex() - written.baseIndex() < entries;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A cluster whose majority is lost for good. */
+/** Tests recovery from a permanent loss of quorum. */
 @Timeout(120)
 final class ForceNewClusterTest {
     private final StorageProvider files = new FileStorageProvider();
@@ -48,7 +48,7 @@ final class ForceNewClusterTest {
             await(forced.put("key", "other"));
             forced.close();
 
-            // Without the flag it stays so, and with it once more too.
+            // The membership persists across restarts, with and without the flag.
             Replica restarted = cluster.start("b", files, directory.resolve("b"));
             await(restarted.node.ready());
             assertEquals("other", restarted.get("key"));
@@ -57,7 +57,7 @@ final class ForceNewClusterTest {
             await(forcedAgain.node.ready());
             assertEquals("other", forcedAgain.get("key"));
 
-            // And it grows again.
+            // The cluster can grow again.
             Member added = forcedAgain.add("http://member:300", true);
             Replica joined = cluster.join(added, "z", files, directory.resolve("z"));
             await(joined.node.ready());
@@ -78,7 +78,7 @@ final class ForceNewClusterTest {
             leader.put("late", "value");
             TestCluster.until(() -> leader.log.durableIndex() > before);
             String name = leader.name;
-            // Stopped like this it has no chance to hand over.
+            // A failure prevents the leadership transfer.
             leader.node.fail(new AssertionError("killed"));
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
             Replica forced = cluster.startForced(name, files, directory.resolve(name));

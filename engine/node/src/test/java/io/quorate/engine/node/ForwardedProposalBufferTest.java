@@ -34,7 +34,7 @@ class ForwardedProposalBufferTest {
 
             var puts =
                     followers.stream().map(follower -> follower.put("key", "meanwhile")).toList();
-            // The second answer is of a turn after the one that forwarded the put.
+            // The second status comes from an iteration after the one that forwarded the put.
             for (Replica follower : followers) {
                 TestMember.await(follower.node.raftStatus());
                 TestMember.await(follower.node.raftStatus());

@@ -37,7 +37,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** A full disk costs writes, and only as long as it is full. */
+/** A full disk blocks writes, and only while it is full. */
 @Tag("T22")
 @Tag("EX-11")
 class FullDiskIT {
@@ -78,7 +78,7 @@ class FullDiskIT {
         return new Alarm(node.memberId(), Alarm.NOSPACE);
     }
 
-    /** As an operator does it: until there is none left. */
+    /** Disarms alarms until none is left, as an operator would. */
     private static void disarm(TestMember member) {
         tickUntil(
                 member,
@@ -99,13 +99,17 @@ class FullDiskIT {
             CompletableFuture<Result> blockedWrite = member.put("k", "w");
             tickUntil(member, () -> !member.node.alarms().isEmpty());
             assertEquals(List.of(alarm(member.node)), member.node.alarms());
-            assertEquals(List.of(), member.node.state().alarms(), "no space to write it down");
+            assertEquals(
+                    List.of(),
+                    member.node.state().alarms(),
+                    "the alarm cannot be written to a full log");
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             for (int i = 0; i < 3 * DiskSpaceMonitor.RETRY_TICKS; i++) {
                 member.tick();
                 assertEquals("v", text(member.get("k").value()));
             }
-            assertFalse(blockedWrite.isDone(), "nothing is acknowledged that is not durable");
+            assertFalse(
+                    blockedWrite.isDone(), "a write must not be acknowledged before it is durable");
 
             freeSpace(log);
             tickUntil(member, blockedWrite::isDone);
@@ -166,7 +170,8 @@ class FullDiskIT {
             store.failNextCommit(
                     new StorageException.NoSpaceException("the simulated disk is full", null));
             await(member.put("k", "w"));
-            assertEquals("w", text(member.get("k").value()), "it is in the log and in the heap");
+            assertEquals(
+                    "w", text(member.get("k").value()), "the write is in the log and in memory");
             until(() -> !member.node.alarms().isEmpty());
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             long committedIndex = store.applied().index();
@@ -217,7 +222,7 @@ class FullDiskIT {
             List<Alarm> alarms = List.of(alarm(lagging.node));
             Node healthy = leader.node;
             until(() -> healthy.state().alarms().equals(alarms));
-            assertEquals("old", lagging.getLocally("k"), "the old state is whole");
+            assertEquals("old", lagging.getLocally("k"), "the old state must be intact");
 
             state.release();
             until(() -> "new".equals(lagging.getLocally("k")));
@@ -237,7 +242,7 @@ class FullDiskIT {
             CompletableFuture<Result> blockedWrite = full.put("k", "w");
             Replica leader = cluster.leaderOtherThan(full);
             assertNotEquals(full.id(), leader.id());
-            assertEquals("w", leader.get("k"), "the others had a majority for it");
+            assertEquals("w", leader.get("k"), "the other members formed a quorum for the write");
             assertFalse(blockedWrite.isDone());
             until(() -> leader.node.state().alarms().equals(List.of(alarm(full.node))));
             assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
@@ -269,7 +274,7 @@ class FullDiskIT {
         return (SimulatedLog) replica.log;
     }
 
-    /** Adds nothing to the store, so that it is let through on a full disk; but it is an entry. */
+    /** Proposes an entry that adds no data, so it is admitted on a full disk. */
     private static CompletableFuture<Result> proposeEmptyDelete(Replica replica) {
         byte[] key = TestMember.bytes("nothing");
         return replica.node.propose(new Command.DeleteRange(key, new byte[0], false));
@@ -307,7 +312,7 @@ class FullDiskIT {
             log(leader).freeSpace();
             log(full).freeSpace();
             await(blockedWrite);
-            // The leader's alarm had to wait for space too, and must not come behind its clearing.
+            // The leader's alarm also waited for space, and must not arrive after the disarm.
             for (Replica replica : List.of(leader, full, healthy)) {
                 until(() -> replica.node.state().alarms().size() == 2);
             }
@@ -334,7 +339,8 @@ class FullDiskIT {
             log(full).freeSpace();
             until(() -> full.node.appliedIndex() >= leader.node.committedIndex());
             int batches = log(full).batchSizes().size() - before;
-            assertTrue(batches < missed / 10, "one by one they had waited here: " + batches);
+            assertTrue(
+                    batches < missed / 10, "entries were queued individually, batches: " + batches);
             until(() -> full.node.state().alarms().contains(alarm(full.node)));
             cluster.awaitTicks(3);
             disarm(leader);
@@ -384,10 +390,10 @@ class FullDiskIT {
             log.fill();
             cluster.network.rejoin(lagging.id());
             until(() -> log.failedResets() > 0);
-            // The state is forced at every retry, and then the log would be cut behind it.
+            // Each retry flushes the state, which would normally trigger log compaction.
             cluster.awaitTicks(3 * DiskSpaceMonitor.RETRY_TICKS);
             assertFalse(lagging.failure.isDone());
-            assertTrue(log.failedResets() < 2 * 3, "tried now and then");
+            assertTrue(log.failedResets() < 2 * 3, "the reset must be retried only periodically");
 
             log.freeSpace();
             until(() -> log.baseIndex() > 0 && "new".equals(lagging.getLocally("k")));
@@ -399,8 +405,8 @@ class FullDiskIT {
     }
 
     /**
-     * The log ends with entries of an old leader where the state stands: only while it does not
-     * call them committed can the next start tell what happened.
+     * The log has stale entries of an old leader at the snapshot index. The next start can detect
+     * the interrupted install only if they are not marked as committed.
      */
     @Test
     void restartsAfterStopBetweenSnapshotInstallAndLogReset() {
@@ -417,7 +423,8 @@ class FullDiskIT {
                 until(() -> cluster.leader() == lagging);
             }
             state.stall();
-            // The first is being applied, the second waits for its turn, the snapshot behind it.
+            // The first put is being applied, the second is queued, and the snapshot will queue
+            // behind it.
             for (int i = 0; i < 2; i++) {
                 long committed = lagging.node.committedIndex();
                 lagging.put("k", "old");
@@ -458,7 +465,7 @@ class FullDiskIT {
         return leader;
     }
 
-    /** Cuts a follower off until it needs a snapshot. */
+    /** Partitions a follower until it needs a snapshot. */
     private static void isolateUntilLogCompacted(
             TestCluster cluster, Replica leader, Replica follower) {
         cluster.network.isolate(follower.id());

@@ -140,7 +140,7 @@ final class LaggingStateTest {
                         () ->
                                 new TestMember(
                                         config, ownLog, otherMembersState.crash(DURABLE_ONLY)));
-        assertTrue(rejection.getMessage().contains("is no member"), rejection.getMessage());
+        assertTrue(rejection.getMessage().contains("is not a member"), rejection.getMessage());
         assertEquals(0, ownLog.crash(DURABLE_ONLY).baseIndex());
     }
 

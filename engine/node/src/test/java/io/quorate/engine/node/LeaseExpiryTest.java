@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
-/** Leases of a single member whose clock the test moves. */
+/** Tests leases on a single member with a manual clock. */
 class LeaseExpiryTest {
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
     private static final RandomGenerator DURABLE_ONLY = () -> 0;
@@ -211,7 +211,7 @@ class LeaseExpiryTest {
         }
         grants.forEach(TestMember::await);
         member.advanceClock(Duration.ofSeconds(10));
-        // The clock stands still meanwhile: a round more would end more of them.
+        // The clock does not advance here; another scan would revoke more leases.
         TestCluster.until(() -> member.node.state().leases().size() == leases - 500);
         member.advanceClock(SCAN_INTERVAL);
         TestCluster.until(() -> member.node.state().leases().size() == leases - 1000);
@@ -244,7 +244,7 @@ class LeaseExpiryTest {
     @Tag("SE-77")
     void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
-        long before = slowReads(); // a round of the start may have been one
+        long before = slowReads(); // startup may have caused a slow read
         store.stall();
         var blockedWrite = member.put("k", "v");
         while (member.node.committedIndex() == member.node.appliedIndex()) {
@@ -256,12 +256,15 @@ class LeaseExpiryTest {
         untilSlowReads(before + 2);
         CompletableFuture<Void> read = member.node.readBarrier();
         untilSlowReads(before + 3);
-        assertEquals(10, await(member.node.renewLease(7)), "one that is there needs no agreement");
+        assertEquals(
+                10,
+                await(member.node.renewLease(7)),
+                "renewing a known lease needs no read barrier");
         assertFalse(time.isDone() || renewal.isDone());
         member.advanceClock(Duration.ofSeconds(1));
         assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(time));
         assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(renewal));
-        assertFalse(read.isDone(), "others wait as long as a request may take");
+        assertFalse(read.isDone(), "an ordinary read waits for the full request timeout");
         store.release();
         await(read);
         await(blockedWrite);
@@ -276,7 +279,7 @@ class LeaseExpiryTest {
         CompletableFuture<Long> late = member.node.renewLease(7);
         log.release();
         member.close();
-        // Either the revoke went through before the end, or the end was first.
+        // Either the revocation or the shutdown came first.
         if (late.isCompletedExceptionally()) {
             assertEquals(EtcdError.STOPPED, errorOf(late));
         } else {
@@ -309,8 +312,8 @@ class LeaseExpiryTest {
     }
 
     /**
-     * Waits until the leader counts the time. Before that a grant is answered too, but what passes
-     * then is not taken from its lease.
+     * Waits until the lessor is serving. A grant succeeds earlier too, but time that passes before
+     * then is not deducted from its TTL.
      */
     private static TestMember awaitLessor(TestMember member) {
         await(member.ready().node.leaseTimeToLive(1));
@@ -349,16 +352,18 @@ class LeaseExpiryTest {
         return member.metricsText().lines().anyMatch(line::equals);
     }
 
-    /** Waits while the clock stands still. */
+    /** Waits without advancing the clock. */
     private void untilSlowReads(long count) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (slowReads() < count) {
-            assertTrue(System.nanoTime() < deadline, "it never came to be");
+            assertTrue(System.nanoTime() < deadline, "timed out waiting for slow reads");
             Thread.onSpinWait();
         }
     }
 
-    /** Rounds that were confirmed while the state was behind. */
+    /**
+     * Returns the number of ReadIndex rounds that were confirmed before their index was applied.
+     */
     private long slowReads() {
         String name = "etcd_server_slow_read_indexes_total ";
         return member.metricsText()
@@ -370,15 +375,17 @@ class LeaseExpiryTest {
     }
 
     /**
-     * Waits for what other threads do. Moves the clock only if that takes long: what timed out by a
-     * leap is tried again.
+     * Waits for a condition. Advances the clock only if that takes long, so that operations that
+     * timed out after a clock jump are retried.
      */
     private void until(BooleanSupplier condition) {
         long start = System.nanoTime();
         long nextAdvance = start + TimeUnit.SECONDS.toNanos(2);
         while (!condition.getAsBoolean()) {
             long now = System.nanoTime();
-            assertTrue(now - start < TimeUnit.SECONDS.toNanos(60), "it never came to be");
+            assertTrue(
+                    now - start < TimeUnit.SECONDS.toNanos(60),
+                    "timed out waiting for the condition");
             if (now - nextAdvance > 0) {
                 member.advanceClock(SCAN_INTERVAL);
                 nextAdvance = now + TimeUnit.SECONDS.toNanos(2);

@@ -20,9 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Many leases, and one of very many keys, while somebody else works. How long the others waited is
- * printed; {@code -Dquorate.node.leases=100000} and {@code -Dquorate.node.leaseKeys=100000} are the
- * numbers of T27.
+ * Expires many small leases and one lease with many keys while another client writes, and prints
+ * the maximum write latency. For full scale, run with {@code -Dquorate.node.leases=100000} and
+ * {@code -Dquorate.node.leaseKeys=100000}.
  */
 class LeaseLoadTest {
     private static final int LEASES = Integer.getInteger("quorate.node.leases", 5_000);
@@ -56,14 +56,14 @@ class LeaseLoadTest {
             long longest = 0;
             long end = expiryStart + TimeUnit.MINUTES.toNanos(5);
             while (!member.node.state().leases().isEmpty()) {
-                assertTrue(System.nanoTime() - end < 0, "leases left");
+                assertTrue(System.nanoTime() - end < 0, "leases did not expire in time");
                 long start = System.nanoTime();
                 await(put(member, "other", 0));
                 longest = Math.max(longest, System.nanoTime() - start);
                 member.advanceClock(Duration.ofMillis(500));
             }
-            report("all %d leases ended", LEASES + 1, System.nanoTime() - expiryStart);
-            report("longest put meanwhile, of one after the other%s", "", longest);
+            report("expiry of all %d leases", LEASES + 1, System.nanoTime() - expiryStart);
+            report("maximum latency of sequential puts%s", "", longest);
             assertEquals(1, member.all().count());
             assertFalse(member.failure.isDone(), "the member failed");
         }

@@ -65,8 +65,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * The rows of the table in docs/reference/mixed-clusters.md: a log as etcd writes it, and what a
- * member makes of it.
+ * Applies logs as etcd writes them. Covers the compatibility table in
+ * docs/reference/mixed-clusters.md.
  */
 final class MixedClusterApplyTest {
     private static final Optional<EtcdApplySettings> ETCD =

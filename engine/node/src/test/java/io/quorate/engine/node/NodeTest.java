@@ -27,7 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A single member over a simulated disk. */
+/** Tests a single member on simulated storage. */
 class NodeTest {
     private final SimulatedLog log = new SimulatedLog();
     private final SimulatedStore store = new SimulatedStore();
@@ -45,7 +45,7 @@ class NodeTest {
     @Tag("ID-04")
     void newMemberElectsItselfPublishesAndSetsClusterVersion() {
         member.ready();
-        // A read after a write: the version was proposed before the write.
+        // The cluster version was proposed before this write, so it is applied afterwards.
         await(member.put("k", "v"));
         NodeStatus status = member.node.status();
         assertEquals("8e9e05c52164694d", Long.toHexString(status.memberId()));
@@ -85,10 +85,13 @@ class NodeTest {
         assertEquals(0, raftAppliedLag(new Command.MemberUpdate(member.node.memberId(), urls)));
     }
 
-    /** How many applied entries raft does not know of when the caller gets the answer. */
+    /**
+     * Returns the number of applied entries that Raft has not been told about when the proposal
+     * completes.
+     */
     private long raftAppliedLag(Command command) {
         log.stall();
-        // Looked at by the thread that answers.
+        // Evaluated on the thread that completes the proposal.
         CompletableFuture<Long> lag =
                 member.node
                         .propose(command)
@@ -129,7 +132,7 @@ class NodeTest {
         await(member.put("k", "old"));
         log.stall();
         CompletableFuture<Result> write = member.put("k", "new");
-        // Two rounds, so that the proposal has been through the raft thread for sure.
+        // After two ReadIndex rounds the Raft loop has certainly processed the proposal.
         assertEquals("old", text(member.get("k").value()));
         assertEquals("old", text(member.get("k").value()));
         assertTrue(log.lastIndex() > log.durableIndex());
@@ -161,8 +164,8 @@ class NodeTest {
     }
 
     /**
-     * Returns after the turn of raft that takes what was proposed before. A read may be answered in
-     * the middle of that turn, before the log has the unit; the next one is not.
+     * Waits until the Raft loop has processed the earlier proposals. The first read may complete in
+     * the same iteration, before the log has the batch; the second cannot.
      */
     private void awaitRaftIteration() {
         await(member.node.readBarrier());
@@ -200,7 +203,7 @@ class NodeTest {
             }
         }
         assertEquals(EtcdError.TOO_MANY_REQUESTS, errorOf(rejected));
-        assertTrue(writes.size() > 5000, writes.size() + " were taken");
+        assertTrue(writes.size() > 5000, writes.size() + " proposals were accepted");
         store.release();
         writes.forEach(TestMember::await);
         await(member.put("k", "v"));
@@ -226,7 +229,7 @@ class NodeTest {
         log.release();
         await(member.put("after", ""));
         assertEquals(1, member.get("k").version());
-        assertNull(member.get("never"), "it was not in the log yet, and nobody waits for it");
+        assertNull(member.get("never"), "a proposal that timed out in the queue must be dropped");
         assertTrue(
                 member.metricsText().contains("etcd_server_proposals_failed_total 2\n"),
                 member::metricsText);
@@ -241,7 +244,7 @@ class NodeTest {
         await(member.put("k", "v"));
         store.stall();
         CompletableFuture<Result> write = member.put("k", "w");
-        // Until the write is committed, reads need not wait for it.
+        // Reads wait for the write only once it is committed.
         while (member.node.committedIndex() == member.node.appliedIndex()) {
             Thread.onSpinWait();
         }
@@ -284,7 +287,7 @@ class NodeTest {
         assertEquals(EtcdError.STOPPED, errorOf(write));
         assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "x")));
         assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
-        assertEquals("v", text(member.getLocally("k").value()), "reads of the past go on");
+        assertEquals("v", text(member.getLocally("k").value()), "local reads must still work");
     }
 
     @Test
@@ -303,9 +306,9 @@ class NodeTest {
     @Test
     void externalFailureStopsMemberAndIsReportedOnce() {
         member.ready();
-        var corruption = new StorageException.CorruptionException("a block rotted", null);
+        var corruption = new StorageException.CorruptionException("corrupt block", null);
         member.node.fail(corruption);
-        member.node.fail(new AssertionError("the second one is not told"));
+        member.node.fail(new AssertionError("only the first failure is reported"));
         assertEquals(corruption, await(member.failure));
         assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "v")));
     }
@@ -387,6 +390,6 @@ class NodeTest {
             member.tick();
         }
         await(member.put("k", "v"));
-        assertEquals(2, member.node.term(), "a leader of one does not lose its office");
+        assertEquals(2, member.node.term(), "the only voter must remain leader");
     }
 }

@@ -36,7 +36,9 @@ import java.util.concurrent.TimeUnit;
 
 @Timeout(60)
 final class PeerManagerTest {
-    /** Members that start together call each other while one is still being made. */
+    /**
+     * Members that start together can connect to each other before the constructor has returned.
+     */
     @Test
     void peerThatConnectsDuringOpenIsDialedBack() throws Exception {
         Peer caller = new Peer(2, List.of("http://member:2"));
@@ -130,7 +132,7 @@ final class PeerManagerTest {
                         List.of()));
     }
 
-    /** Knows whom it was told to dial. */
+    /** Records the peers that it is told to dial. */
     private static final class RecordingTransport implements Transport {
         final List<Peer> dialed = new CopyOnWriteArrayList<>();
 
@@ -147,7 +149,7 @@ final class PeerManagerTest {
 
         @Override
         public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
-            throw new AssertionError("nothing is to be sent");
+            throw new AssertionError("unexpected snapshot");
         }
 
         @Override

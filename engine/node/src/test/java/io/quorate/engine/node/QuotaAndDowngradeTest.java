@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.List;
 
-/** Quota, alarms and downgrade on a whole member. */
+/** Tests the quota, alarms and downgrade on a running member. */
 class QuotaAndDowngradeTest {
     private static final long QUOTA = 4096;
 
@@ -68,7 +68,8 @@ class QuotaAndDowngradeTest {
                         + "\"} ";
         assertTrue(member.metricsText().contains(series + "1\n"));
 
-        assertEquals(EtcdError.NO_SPACE, errorOf(member.put("k", "w")), "until it is cleared");
+        assertEquals(
+                EtcdError.NO_SPACE, errorOf(member.put("k", "w")), "until the alarm is disarmed");
         await(
                 member.node.propose(
                         new Command.DeleteRange(TestMember.bytes("k"), new byte[0], false)));
@@ -79,7 +80,7 @@ class QuotaAndDowngradeTest {
         assertNotNull(member.get("k"));
     }
 
-    /** Puts that were proposed while there still was room grow the state together. */
+    /** Each put fits when it is proposed, but together they exceed the quota. */
     @Test
     @Tag("SE-47")
     void putThatExceedsQuotaOnApplyIsStillApplied() {
@@ -126,6 +127,7 @@ class QuotaAndDowngradeTest {
         assertEquals(10_000_000, throttle.pauseNanos(1_250_000, false));
         assertEquals(24_000_000, throttle.pauseNanos(3_000_000, false));
         assertEquals(0, new CompactionThrottle(1000, Duration.ZERO).pauseNanos(3_000_000, false));
-        assertEquals(10_000_000, throttle.pauseNanos(3_000_000, true), "the next one waits");
+        assertEquals(
+                10_000_000, throttle.pauseNanos(3_000_000, true), "another compaction is waiting");
     }
 }

@@ -16,8 +16,8 @@ import java.util.concurrent.Executors;
 import java.util.random.RandomGenerator;
 
 /**
- * A log in the heap whose disk can stall, fill up, fail and lose power. It remembers every
- * operation; a crash replays the durable ones and a random number of those after.
+ * An in-memory log whose disk can stall, fill up, fail and lose power. It records every operation;
+ * a crash replays the durable ones and a random prefix of the rest.
  */
 public final class SimulatedLog implements RaftLog {
     private final List<Op> ops = new ArrayList<>();
@@ -38,7 +38,7 @@ public final class SimulatedLog implements RaftLog {
     private StorageException failure;
     private boolean closed;
 
-    /** The log as a crash at this moment may leave it. */
+    /** Returns a log that a crash at this moment could leave behind. */
     public synchronized SimulatedLog crash(RandomGenerator random) {
         SimulatedLog survivor = new SimulatedLog();
         int kept = durableOps + random.nextInt(ops.size() - durableOps + 1);
@@ -51,7 +51,7 @@ public final class SimulatedLog implements RaftLog {
         return survivor;
     }
 
-    /** From now on nothing gets durable, until {@link #release}. */
+    /** Stops making writes durable until {@link #release}. */
     public synchronized void stall() {
         stalled = true;
     }
@@ -66,12 +66,12 @@ public final class SimulatedLog implements RaftLog {
         disk.execute(this::sync);
     }
 
-    /** The next force fails, and everything after it. */
+    /** Makes the next fsync and all later ones fail. */
     synchronized void failNextSync() {
         failure = new StorageException.FatalException("the simulated disk failed", null);
     }
 
-    /** From now on there is no space for anything, until {@link #freeSpace}. */
+    /** Makes all writes fail for lack of space until {@link #freeSpace}. */
     public synchronized void fill() {
         full = true;
     }
@@ -81,17 +81,17 @@ public final class SimulatedLog implements RaftLog {
         resetsFail = false;
     }
 
-    /** There is no space for a reset, until {@link #freeSpace}. */
+    /** Makes resets fail for lack of space until {@link #freeSpace}. */
     synchronized void failResets() {
         resetsFail = true;
     }
 
-    /** How often a full disk had no space for a reset. */
+    /** Returns the number of resets that failed for lack of space. */
     synchronized int failedResets() {
         return failedResets;
     }
 
-    /** Nothing is left of the units that are not durable. */
+    /** Discards all batches that are not durable. */
     private void rollBack() {
         List<Op> kept = List.copyOf(ops.subList(0, durableOps));
         ops.clear();
@@ -104,7 +104,7 @@ public final class SimulatedLog implements RaftLog {
         durableIndex = lastIndex();
     }
 
-    /** Sizes, in entries, of the units appended so far. */
+    /** Returns the number of entries in each batch appended so far. */
     public synchronized List<Integer> batchSizes() {
         return ops.stream()
                 .filter(op -> op instanceof Append)
@@ -166,7 +166,8 @@ public final class SimulatedLog implements RaftLog {
         if (!batch.isEmpty()
                 && (batch.getFirst().index() > lastIndex() + 1
                         || batch.getFirst().index() <= hardState.commit())) {
-            throw new IllegalArgumentException("a gap or a committed entry");
+            throw new IllegalArgumentException(
+                    "the append leaves a gap or overwrites a committed entry");
         }
         perform(new Append(List.copyOf(batch), hardStateOrNull));
         CompletableFuture<Void> durable = new CompletableFuture<>();
@@ -193,7 +194,7 @@ public final class SimulatedLog implements RaftLog {
     @Override
     public synchronized void compact(long index) {
         if (index > lastIndex()) {
-            throw new IllegalArgumentException("entry " + index + " is not held");
+            throw new IllegalArgumentException("entry " + index + " is not in the log");
         }
         perform(new Compact(index));
     }

@@ -19,8 +19,8 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * A state in the heap whose lazy commits are lost by a crash unless a force came after. Commits can
- * be held up or made to fail.
+ * An in-memory state store that loses unflushed commits in a crash. Commits can be stalled or made
+ * to fail.
  */
 public final class SimulatedStore extends ForwardingStateStore {
     private final StateStore memory;
@@ -48,7 +48,7 @@ public final class SimulatedStore extends ForwardingStateStore {
         this.memory = memory;
     }
 
-    /** The state as a crash at this moment may leave it. */
+    /** Returns a store that a crash at this moment could leave behind. */
     public SimulatedStore crash(RandomGenerator random) {
         lock.lock();
         try {
@@ -63,7 +63,7 @@ public final class SimulatedStore extends ForwardingStateStore {
         }
     }
 
-    /** Log and state as a crash of both at one moment may leave them. */
+    /** Crashes the log and the store at the same moment. */
     public Survivors crash(SimulatedLog log, RandomGenerator random) {
         lock.lock();
         try {
@@ -77,7 +77,7 @@ public final class SimulatedStore extends ForwardingStateStore {
 
     public record Survivors(SimulatedLog log, SimulatedStore store) {}
 
-    /** Commits, of snapshots too, block from now on, until {@link #release}. */
+    /** Blocks commits and snapshot installs until {@link #release}. */
     void stall() {
         lock.lock();
         commitsStalled = true;
@@ -85,21 +85,24 @@ public final class SimulatedStore extends ForwardingStateStore {
         lock.unlock();
     }
 
-    /** The same, for snapshots only. */
+    /** Blocks snapshot installs until {@link #release}. */
     void stallInstalls() {
         lock.lock();
         installsStalled = true;
         lock.unlock();
     }
 
-    /** Forces do not end from now on, until {@link #release}; they take their commits at once. */
+    /**
+     * Delays the completion of flushes until {@link #release}. Their commits are visible
+     * immediately.
+     */
     void stallFlushes() {
         lock.lock();
         flushesStalled = true;
         lock.unlock();
     }
 
-    /** Whether a force is under way. */
+    /** Returns whether a flush is in progress. */
     boolean isFlushing() {
         lock.lock();
         try {
@@ -109,7 +112,7 @@ public final class SimulatedStore extends ForwardingStateStore {
         }
     }
 
-    /** There is no space for a snapshot, until {@link #release}. */
+    /** Makes snapshot installs fail for lack of space until {@link #release}. */
     void failInstalls() {
         lock.lock();
         installsFail = true;
@@ -130,17 +133,20 @@ public final class SimulatedStore extends ForwardingStateStore {
         completed.forEach(flush -> flush.complete(null));
     }
 
-    /** A test that has failed does not release; the member must be able to stop all the same. */
+    /**
+     * Waits with a timeout, so that the member can still stop if a failed test never releases the
+     * store.
+     */
     private void await(BooleanSupplier released) {
         long remainingNanos = TimeUnit.SECONDS.toNanos(120);
         while (!released.getAsBoolean()) {
             if (remainingNanos <= 0) {
-                throw new IllegalStateException("nobody released the store");
+                throw new IllegalStateException("the store was never released");
             }
             try {
                 remainingNanos = this.released.awaitNanos(remainingNanos);
             } catch (InterruptedException e) {
-                throw new IllegalStateException("nobody may interrupt the member's threads", e);
+                throw new IllegalStateException("the member's threads must not be interrupted", e);
             }
         }
     }
@@ -151,14 +157,14 @@ public final class SimulatedStore extends ForwardingStateStore {
         lock.unlock();
     }
 
-    /** Each commit from now on finds no memory. */
+    /** Makes all further commits throw {@link OutOfMemoryError}. */
     void exhaustMemory() {
         lock.lock();
         outOfMemory = true;
         lock.unlock();
     }
 
-    /** Commits that found no memory. */
+    /** Returns the number of commits that threw {@link OutOfMemoryError}. */
     int outOfMemoryCommits() {
         lock.lock();
         try {
@@ -190,7 +196,7 @@ public final class SimulatedStore extends ForwardingStateStore {
             if (failure != null) {
                 throw failure;
             }
-            // The batch is reused by nobody, so it can be replayed after a crash.
+            // Batches are never reused, so this one can be replayed after a crash.
             commits.add(new Commit(batch, position));
             if (durability == Durability.SYNC && flushesStalled) {
                 var unused = memory.commit(batch, position, Durability.LAZY);

@@ -39,15 +39,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Members that are so far behind that only a whole state helps them. */
+/** Tests members that lag so far behind that they need a snapshot. */
 @Timeout(120)
 final class SnapshotIT {
-    /** The log is cut after so many entries, so that a follower soon needs a snapshot. */
+    /** A low checkpoint interval, so that a follower soon needs a snapshot. */
     private static final long SNAPSHOT_COUNT = 40;
 
     @TempDir private Path directory;
 
-    /** etcd keeps 5,000 entries for members that are a bit behind. */
+    /** Like etcd, the leader retains 5,000 entries for slow followers. */
     @Test
     @Tag("RA-08")
     void followerWithinCatchUpEntriesNeedsNoSnapshot() {
@@ -98,7 +98,7 @@ final class SnapshotIT {
             Replica isolated = cluster.followers().getFirst();
             for (int round = 1; round <= 2; round++) {
                 isolateUntilLogCompacted(cluster, leader, isolated);
-                // Both of them have rows to remove while the state goes from one to the other.
+                // Both members are compacting while the snapshot is transferred.
                 leader.node.propose(new Command.Compact(leader.revision() - 10, false));
                 long previousIndex = isolated.log.baseIndex();
                 cluster.network.rejoin(isolated.id());
@@ -119,7 +119,7 @@ final class SnapshotIT {
         return written;
     }
 
-    /** Cuts a member off until the leader's log does not reach back to it any more. */
+    /** Partitions a member until the leader has compacted the entries that it needs. */
     private static void isolateUntilLogCompacted(
             TestCluster cluster, Replica leader, Replica isolated) {
         cluster.network.isolate(isolated.id());
@@ -136,7 +136,7 @@ final class SnapshotIT {
         for (int i = 0; i < count; i++) {
             writes.add(to.put(prefix + i, "value"));
             if (i % 20 == 19) {
-                // Several units, not one.
+                // Wait, so that the writes form several batches.
                 writes.forEach(TestMember::await);
             }
         }
@@ -170,7 +170,7 @@ final class SnapshotIT {
                     assertTrue(cluster.network.snapshotsTo(follower.id()) > before);
                 }
             }
-            // What the file-based ones hold survives them.
+            // The persistent backends have the same data after a restart.
             long hash = cluster.replicas.get("a").node.state().hashKv(0).hash();
             for (int i = 1; i < 3; i++) {
                 String name = String.valueOf((char) ('a' + i));
@@ -211,7 +211,9 @@ final class SnapshotIT {
             long logEnd = log.lastIndex();
             victim.close();
             Replica restarted = cluster.start("c", files, directory);
-            assertTrue(restarted.log.baseIndex() > logEnd, "the log begins behind the snapshot");
+            assertTrue(
+                    restarted.log.baseIndex() > logEnd,
+                    "the log must have been reset to the snapshot");
             await(restarted.node.ready());
             assertEquals("value", restarted.get("key299"));
             assertTrue(cluster.hashesMatch());
@@ -253,7 +255,10 @@ final class SnapshotIT {
             assertEquals(base, leader.log.baseIndex());
             latch.countDown();
             assertEquals("value", isolated.get("later299"));
-            assertEquals(1, cluster.network.snapshotsTo(isolated.id()), "entries did the rest");
+            assertEquals(
+                    1,
+                    cluster.network.snapshotsTo(isolated.id()),
+                    "the follower must catch up from the log");
             int more = 0;
             while (leader.log.baseIndex() == base) {
                 write(leader, "extra" + more++, 20);
@@ -296,13 +301,13 @@ final class SnapshotIT {
             assertEquals(
                     0, isolated.metric("etcd_network_snapshot_receive_inflights_total" + from));
             String seconds = "_total_duration_seconds_count";
-            // Told one after the other.
+            // These metrics are updated one after another.
             until(() -> leader.metric("etcd_network_snapshot_send" + seconds + to) == 1);
             until(() -> isolated.metric("etcd_network_snapshot_receive" + seconds + from) == 1);
             until(() -> isolated.metric("etcd_snap_db_save_total_duration_seconds_count") == 1);
             until(() -> isolated.metric("etcd_snap_db_fsync_duration_seconds_count") == 1);
             until(() -> isolated.metric("etcd_server_snapshot_apply_in_progress_total") == 0);
-            // Of its own checkpoints.
+            // The leader's own checkpoints.
             double saved = leader.metric("etcd_debugging_snap_save_total_duration_seconds_count");
             assertTrue(saved > 0);
             assertTrue(leader.metric("etcd_snap_fsync_duration_seconds_count") >= saved);
@@ -343,7 +348,7 @@ final class SnapshotIT {
             assertTrue(cluster.hashesMatch());
             store.stall();
             Member learner = leader.add("http://member:200", true);
-            // It has the change, committed, and cannot finish to apply it.
+            // It knows that the change is committed, but cannot finish applying it.
             until(() ->
                     await(slow.node.raftStatus()).hardState().commit()
                             >= leader.node.committedIndex());
@@ -419,7 +424,7 @@ final class SnapshotIT {
         }
     }
 
-    /** The revisions that each of two watches told, up to the last one. */
+    /** Returns the revisions that each of two watches delivers, up to {@code last}. */
     private static List<List<Long>> receivedRevisions(
             WatchStream stream, Semaphore notifications, long last) {
         List<List<Long>> seen = List.of(new ArrayList<>(), new ArrayList<>());
@@ -487,7 +492,7 @@ final class SnapshotIT {
         }
     }
 
-    /** A log whose disk is gone at the moment when a snapshot is in place. */
+    /** A log that fails right after a snapshot has replaced the state. */
     private static final class FailOnResetLog extends ForwardingRaftLog {
         private FailOnResetLog(RaftLog log) {
             super(log);

@@ -43,24 +43,25 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Several replicas in one process, with real threads and short ticks, over a {@link TestNetwork}.
+ * Several members in one process, with real threads and short ticks, connected by a {@link
+ * TestNetwork}.
  *
- * <p>All get their ticks together, and the next when they have taken the last and heard what it
- * made the others send. So on a machine that is short of processors their time passes more slowly,
- * and no leader is taken for lost that only waits for its turn.
+ * <p>All members tick in lockstep: the next tick comes only after each has processed the previous
+ * one and the resulting messages. On an overloaded machine logical time therefore slows down, and a
+ * leader that is waiting for CPU is not considered failed.
  */
 public final class TestCluster implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(20);
 
     /**
-     * What members with files take a tick for, though they get as many as the others. Their callers
-     * wait for so much longer, and a disk may stall meanwhile.
+     * The nominal tick of members on real files. They tick as often as the others, but get longer
+     * request timeouts, which tolerate disk stalls.
      */
     private static final Duration TICK_WITH_FILES = Duration.ofSeconds(1);
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
 
-    /** Time goes on without a member that takes no tick for so long. */
+    /** A member that does not process a tick within this time is not waited for. */
     private static final long TICK_TIMEOUT_SECONDS = 5;
 
     public final TestNetwork network = new TestNetwork();
@@ -87,9 +88,10 @@ public final class TestCluster implements AutoCloseable {
     private void tick() {
         if (ticksStopped) return;
         tickCallbacks.values().forEach(Runnable::run);
-        // To the others, and their answers back.
+        // One hop for the requests and one for the responses.
         for (int hop = 0; hop < 2; hop++) {
-            // What a turn makes a member send leaves it after the turn has looked at all events.
+            // Twice, because messages are flushed only at the end of the iteration that returns the
+            // status.
             awaitEach(replica -> replica.node.raftStatus());
             awaitEach(replica -> replica.node.raftStatus());
             awaitEach(replica -> network.delivered(replica.id()));
@@ -97,16 +99,16 @@ public final class TestCluster implements AutoCloseable {
         ticks++;
     }
 
-    /** Waits until all have taken so many more ticks, and heard what came of them. */
+    /** Waits until all members have processed this many more ticks and the resulting messages. */
     void awaitTicks(int count) {
-        // One may be under way.
+        // One tick may be in progress.
         long last = ticks + count + 1;
         until(() -> ticks >= last);
     }
 
     /**
-     * Waits for something of each member that gets ticks; for a member that stops meanwhile it may
-     * fail.
+     * Waits for an operation on each ticking member, and ignores failures of members that stop
+     * meanwhile.
      */
     private void awaitEach(Function<Replica, CompletableFuture<?>> step) {
         tickCallbacks.keySet().stream()
@@ -119,13 +121,15 @@ public final class TestCluster implements AutoCloseable {
                                 .join());
     }
 
-    /** Members a, b, c … in the heap, ready. */
+    /** Starts in-memory members a, b, c, ... and waits until they are ready. */
     public static TestCluster of(int members) {
         return of(members, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
     }
 
     /**
-     * @param snapshotCount entries after which the log is cut, with next to nothing kept
+     * Starts an in-memory cluster that retains almost no entries after a checkpoint.
+     *
+     * @param snapshotCount the number of entries between checkpoints
      */
     static TestCluster of(int members, long snapshotCount) {
         TestCluster cluster = unstarted(members, snapshotCount);
@@ -134,7 +138,9 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * @param catchUpEntries that stay when the log is cut
+     * Starts an in-memory cluster.
+     *
+     * @param catchUpEntries the number of entries retained after a checkpoint
      */
     static TestCluster withCatchUpEntries(int members, long snapshotCount, long catchUpEntries) {
         TestCluster cluster = unstarted(members, snapshotCount, catchUpEntries);
@@ -147,7 +153,7 @@ public final class TestCluster implements AutoCloseable {
         awaitReady();
     }
 
-    /** As {@link #of}, for members that the caller starts. */
+    /** Creates a cluster whose members the caller starts. */
     public static TestCluster unstarted(int members, long snapshotCount) {
         return unstarted(
                 members,
@@ -165,7 +171,7 @@ public final class TestCluster implements AutoCloseable {
         return new TestCluster(initial, snapshotCount, catchUpEntries);
     }
 
-    /** No member gets a tick any more. */
+    /** Stops ticking all members. */
     public void stopTicks() {
         ticksStopped = true;
     }
@@ -182,7 +188,7 @@ public final class TestCluster implements AutoCloseable {
         return new MemoryStorageProvider();
     }
 
-    /** Starts a founding member on the storage given. */
+    /** Starts an initial member on the given backend. */
     public Replica start(String name, StorageProvider storage, Path directory) {
         return start(
                 name,
@@ -193,12 +199,12 @@ public final class TestCluster implements AutoCloseable {
                 directory == null ? TICK : TICK_WITH_FILES);
     }
 
-    /** Starts a founding member on log and state given. */
+    /** Starts an initial member on the given log and state. */
     public Replica start(String name, RaftLog log, StateStore state) {
         return start(name, initial.get(name), log, state, Optional.empty(), TICK);
     }
 
-    /** Starts one that goes on alone with what it has. */
+    /** Starts an initial member with {@code --force-new-cluster}. */
     public Replica startForced(String name, StorageProvider storage, Path directory) {
         forceNewCluster = true;
         try {
@@ -272,7 +278,7 @@ public final class TestCluster implements AutoCloseable {
         return replica;
     }
 
-    /** The one that leads with a majority; waits for it. */
+    /** Waits for a leader that a majority follows, and returns it. */
     public Replica leader() {
         List<Replica> found = new ArrayList<>();
         until(() -> {
@@ -283,7 +289,7 @@ public final class TestCluster implements AutoCloseable {
         return found.getFirst();
     }
 
-    /** The one that leads once somebody else than this one does. */
+    /** Waits for a different leader, and returns it. */
     Replica leaderOtherThan(Replica oldLeader) {
         until(() -> leader() != oldLeader);
         return leader();
@@ -299,24 +305,24 @@ public final class TestCluster implements AutoCloseable {
         return candidate.node.leader() == candidate.id() && followers > voters / 2;
     }
 
-    /** Any but the leader. */
+    /** Returns all members except the leader. */
     public List<Replica> followers() {
         Replica leader = leader();
         return replicas.values().stream().filter(r -> r != leader).toList();
     }
 
-    /** Waits for something that is going to be true. */
+    /** Waits until a condition holds. */
     public static void until(BooleanSupplier condition) {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("it did not become so");
+                throw new AssertionError("timed out waiting for the condition");
             }
             java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
         }
     }
 
-    /** Waits for a read. False when another leader came meanwhile, which refuses it (SE-22). */
+    /** Waits for a read barrier. Returns false if it failed with LEADER_CHANGED. */
     static boolean awaitRead(CompletableFuture<Void> read) {
         try {
             TestMember.await(read);
@@ -327,7 +333,9 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until all have applied the same, and tells whether they hold the same keys (T24). */
+    /**
+     * Waits until all members have caught up, and returns whether their key-value hashes are equal.
+     */
     public boolean hashesMatch() {
         long last = leader().node.committedIndex();
         until(() -> replicas.values().stream().allMatch(r -> r.node.appliedIndex() >= last));
@@ -422,9 +430,9 @@ public final class TestCluster implements AutoCloseable {
         }
 
         /**
-         * The value of a row of the metrics, 0 when it is not there.
+         * Returns the value of a metric, or 0 if it is absent.
          *
-         * @param series with its labels
+         * @param series the metric name with its labels
          */
         double metric(String series) {
             StringBuilder text = new StringBuilder();
@@ -445,7 +453,7 @@ public final class TestCluster implements AutoCloseable {
             return node.propose(TestMember.putCommand(key, value));
         }
 
-        /** The value by a linearizable read, asked again after an election; null for none. */
+        /** Returns the value from a linearizable read, or null. Retries after a leader change. */
         public String get(String key) {
             until(() -> awaitRead(node.readBarrier()));
             return getLocally(key);

@@ -31,7 +31,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
-/** A member whose clock and ticks are in the hands of the test. */
+/** A standalone member with a manual clock and manual ticks. */
 public final class TestMember implements AutoCloseable {
     public static final NodeConfig CONFIG =
             NodeConfig.single(
@@ -64,7 +64,7 @@ public final class TestMember implements AutoCloseable {
                     tickCallback = tick;
                     return () -> {};
                 };
-        // Each life of a member starts at another time, as in reality.
+        // Each start gets a different wall-clock time, as in production.
         Instant start = Instant.ofEpochMilli(WALL_MILLIS.addAndGet(1000));
         InstantSource wall = InstantSource.fixed(start);
         node =
@@ -118,7 +118,7 @@ public final class TestMember implements AutoCloseable {
                 CONFIG.leaseCheckpoint());
     }
 
-    /** Waits until the member has published itself. */
+    /** Waits until the member is ready to serve clients. */
     public TestMember ready() {
         await(node.ready());
         return this;
@@ -129,7 +129,7 @@ public final class TestMember implements AutoCloseable {
         tickCallback.run();
     }
 
-    /** From now on work takes time: each look at the clock finds it this much later. */
+    /** Simulates elapsed work: each read of the clock advances it by the given time. */
     public void advanceClockOnEachRead(Duration time) {
         nanosPerClockRead = time.toNanos();
     }
@@ -146,7 +146,7 @@ public final class TestMember implements AutoCloseable {
         return new Command.Put(bytes(key), bytes(value), 0, false, false, false);
     }
 
-    /** The key as a linearizable read sees it, or null. */
+    /** Returns the key from a linearizable read, or null. */
     public KeyValue get(String key) {
         await(node.readBarrier());
         return getLocally(key);
@@ -199,7 +199,7 @@ public final class TestMember implements AutoCloseable {
         try {
             return future.get(60, TimeUnit.SECONDS);
         } catch (InterruptedException | TimeoutException e) {
-            throw new AssertionError("no outcome", e);
+            throw new AssertionError("the future did not complete", e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
@@ -208,10 +208,10 @@ public final class TestMember implements AutoCloseable {
         }
     }
 
-    /** The error that a future ends with. */
+    /** Waits for a future to fail, and returns its error. */
     public static EtcdError errorOf(CompletableFuture<?> future) {
         try {
-            throw new AssertionError("not refused: " + await(future));
+            throw new AssertionError("expected a failure, but got " + await(future));
         } catch (EtcdException e) {
             return e.error();
         }

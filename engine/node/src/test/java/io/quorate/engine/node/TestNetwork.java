@@ -26,11 +26,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A network in memory whose members can be cut off. */
+/** An in-memory network with fault injection. */
 public final class TestNetwork implements AutoCloseable {
     private final Map<Long, Endpoint> endpoints = new ConcurrentHashMap<>();
 
-    /** Within each snapshot that a test holds or breaks. */
+    /**
+     * The offset at which a snapshot is stalled or fails; less than the size of any test snapshot.
+     */
     private static final long INTERRUPT_AFTER_BYTES = 1000;
 
     private final Map<Long, CountDownLatch> snapshotLatches = new ConcurrentHashMap<>();
@@ -41,7 +43,7 @@ public final class TestNetwork implements AutoCloseable {
     private final Map<Long, Integer> largest = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** The network as one member opens it. */
+    /** Returns the transport factory for a member. */
     TransportFactory transportFactory() {
         return (clusterId, self, handler) -> {
             Endpoint endpoint = new Endpoint(self.memberId(), handler);
@@ -50,12 +52,12 @@ public final class TestNetwork implements AutoCloseable {
         };
     }
 
-    /** Delivers a message that the sender's node did not write. */
+    /** Delivers a crafted message as if it came from the given member. */
     public void inject(long from, long to, byte[] message) {
         endpoints.get(from).send(to, message);
     }
 
-    /** Nothing gets to or from this member until {@link #rejoin}. */
+    /** Drops all messages to and from a member until {@link #rejoin}. */
     void isolate(long memberId) {
         isolated.add(memberId);
     }
@@ -64,12 +66,14 @@ public final class TestNetwork implements AutoCloseable {
         isolated.remove(memberId);
     }
 
-    /** Returns when the member has got all that was sent to it before. */
+    /** Waits until a member has received all messages sent to it so far. */
     void awaitDelivery(long memberId) {
         TestMember.await(delivered(memberId));
     }
 
-    /** Completes then; at once for a member that is closed. */
+    /**
+     * Returns a future for {@link #awaitDelivery}. It is already complete if the member is closed.
+     */
     CompletableFuture<Void> delivered(long memberId) {
         Endpoint endpoint = endpoints.get(memberId);
         if (endpoint == null) return CompletableFuture.completedFuture(null);
@@ -80,7 +84,7 @@ public final class TestNetwork implements AutoCloseable {
         }
     }
 
-    /** Messages to this member wait from now on until the latch is open. */
+    /** Delays messages to a member until the latch opens. */
     void holdMessages(long memberId, CountDownLatch latch) {
         endpoints
                 .get(memberId)
@@ -91,9 +95,7 @@ public final class TestNetwork implements AutoCloseable {
                 });
     }
 
-    /**
-     * What is sent to this member gets lost until {@link #restore}, and nobody hears that it did.
-     */
+    /** Silently drops messages to a member until {@link #restore}. */
     void blackhole(long memberId) {
         blackholed.add(memberId);
     }
@@ -102,22 +104,22 @@ public final class TestNetwork implements AutoCloseable {
         blackholed.remove(memberId);
     }
 
-    /** Bytes of the largest message that was sent to this member. */
+    /** Returns the size of the largest message sent to a member. */
     int maxMessageBytesTo(long memberId) {
         return largest.getOrDefault(memberId, 0);
     }
 
-    /** Snapshots to this member wait from now on, in the middle, until the latch is open. */
+    /** Stalls snapshots to a member midway until the latch opens. */
     void holdSnapshots(long memberId, CountDownLatch latch) {
         snapshotLatches.put(memberId, latch);
     }
 
-    /** The next snapshots to this member break off in the middle. */
+    /** Makes the next {@code count} snapshots to a member fail midway. */
     void failSnapshots(long memberId, int count) {
         snapshotFailures.put(memberId, new AtomicInteger(count));
     }
 
-    /** Snapshots that this member took, or has to take. */
+    /** Returns the number of snapshot transfers to a member that have started. */
     int snapshotsTo(long memberId) {
         return snapshots.getOrDefault(memberId, new AtomicInteger()).get();
     }
@@ -141,7 +143,7 @@ public final class TestNetwork implements AutoCloseable {
                 int read = super.read(target, from, (int) Math.min(length, Math.max(1, remaining)));
                 remaining -= read;
                 if (remaining <= 0 && failing) {
-                    throw new IOException("broken off");
+                    throw new IOException("injected snapshot failure");
                 }
                 if (remaining <= 0 && latch != null) {
                     await(latch);
@@ -155,7 +157,7 @@ public final class TestNetwork implements AutoCloseable {
         try {
             latch.await();
         } catch (InterruptedException e) {
-            throw new IOException("the network closes", e);
+            throw new IOException("the network is closing", e);
         }
     }
 
@@ -231,7 +233,7 @@ public final class TestNetwork implements AutoCloseable {
                         PipedOutputStream out = new PipedOutputStream();
                         PipedInputStream in = new PipedInputStream(out, 1 << 16)) {
                     if (!isReachable(id, to)) {
-                        throw new IOException("cut off");
+                        throw new IOException("the peer is partitioned");
                     }
                     CompletableFuture<Void> writing =
                             CompletableFuture.runAsync(() -> write(body, out), threads);
@@ -239,7 +241,8 @@ public final class TestNetwork implements AutoCloseable {
                     writing.join();
                     sent.complete(null);
                 } catch (IOException | RuntimeException e) {
-                    sent.completeExceptionally(new TransportException("not sent", e));
+                    sent.completeExceptionally(
+                            new TransportException("failed to send snapshot", e));
                 }
             });
             return sent;

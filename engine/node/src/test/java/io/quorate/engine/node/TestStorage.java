@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 
-/** Environments for backends under test. */
+/** Creates storage environments for tests. */
 public final class TestStorage {
     private static final Executor BACKGROUND =
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
@@ -19,7 +19,9 @@ public final class TestStorage {
     private TestStorage() {}
 
     /**
-     * @param directory null for a backend that has none
+     * Returns an environment with default settings.
+     *
+     * @param directory null for the memory backend
      */
     public static StorageEnv env(Path directory) {
         return env(directory, Map.of());
@@ -49,7 +51,7 @@ public final class TestStorage {
 
             @Override
             public void reportFailure(StorageException failure) {
-                throw new AssertionError("nothing may fail here", failure);
+                throw new AssertionError("unexpected storage failure", failure);
             }
 
             @Override

@@ -1,9 +1,9 @@
 package io.quorate.engine.raft;
 
 /**
- * A first member of a new group.
+ * An initial member of a new group.
  *
- * @param id the member
- * @param context goes with the membership change that adds it; opaque to the algorithm
+ * @param id the member ID
+ * @param context opaque data for the configuration change that adds the member
  */
 public record BootstrapPeer(long id, byte[] context) {}

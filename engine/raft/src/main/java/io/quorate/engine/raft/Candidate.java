@@ -3,14 +3,16 @@ package io.quorate.engine.raft;
 import io.quorate.engine.raft.protocol.Message;
 
 /**
- * A member that asks for votes (Raft §5.2, figure 2 "Candidates"), or that asks whether it would
- * get them (dissertation §9.6).
+ * The candidate role (Raft §5.2, figure 2), and the pre-candidate role of the pre-vote phase
+ * (dissertation §9.6).
  */
 final class Candidate implements RoleHandler {
     private final Raft raft;
     private final RaftRole role;
 
     /**
+     * Creates the role.
+     *
      * @param role CANDIDATE or PRE_CANDIDATE
      */
     Candidate(Raft raft, RaftRole role) {
@@ -47,7 +49,7 @@ final class Candidate implements RoleHandler {
                 raft.becomeFollower(m.term(), m.from());
                 Follower.handleSnapshot(raft, m);
             }
-            // Late promises from the pre-candidacy before this candidacy are not votes.
+            // Late responses from the preceding pre-vote must not count as votes.
             case VOTE_RESP -> {
                 if (role == RaftRole.CANDIDATE) countVote(m);
             }
@@ -99,7 +101,7 @@ final class Candidate implements RoleHandler {
                 raft.tracker.countVotes(false));
         switch (raft.tracker.voteResult()) {
             case WON -> onElectionWon();
-            // A refused pre-vote may carry a term to come; this member keeps its own.
+            // A rejected pre-vote may carry a future term, so keep the current one.
             case LOST -> raft.becomeFollower(raft.term, Raft.NONE);
             case PENDING -> {}
         }

@@ -9,10 +9,7 @@ import io.quorate.engine.raft.protocol.Snapshot;
 
 import java.util.List;
 
-/**
- * A member that follows a leader, or waits for one (Raft §5.2, figure 2 "Followers"). Learners are
- * followers for ever.
- */
+/** The follower role (Raft §5.2, figure 2). Learners are always followers. */
 final class Follower implements RoleHandler {
     private final Raft raft;
 
@@ -51,7 +48,7 @@ final class Follower implements RoleHandler {
                         "%x [term %d] received MsgTimeoutNow from %x and starts an election to get"
                                 + " leadership.",
                         raft.id, raft.term, m.from());
-                // No pre-vote: the old leader itself asked for this, so nobody is disturbed.
+                // Skip the pre-vote: the leader requested this election, so it disrupts nothing.
                 raft.hup(Raft.Campaign.TRANSFER);
             }
             case TRANSFER_LEADER -> forwardTransfer(m);
@@ -81,13 +78,16 @@ final class Follower implements RoleHandler {
         raft.leader = m.from();
     }
 
-    // ------------------------------------------------- the leader's requests (Raft §5.3, §7)
+    // ---- requests from the leader (Raft §5.3, §7)
 
-    /** Takes entries if this log holds the one before them, and tells up to where it matches. */
+    /**
+     * Appends the entries if the log contains the preceding entry, and responds with the match
+     * index or a rejection.
+     */
     static void handleAppend(Raft raft, Message m) {
         var log = raft.log;
         if (m.index() < log.committed()) {
-            // What is committed matches in any case; no need to look.
+            // Committed entries always match.
             acknowledge(raft, m, log.committed());
             return;
         }
@@ -100,8 +100,8 @@ final class Follower implements RoleHandler {
         raft.logger.debug(
                 "%x [logterm: %d, index: %d] rejected MsgApp [logterm: %d, index: %d] from %x",
                 raft.id, log.termOrZero(m.index()), m.index(), m.logTerm(), m.index(), m.from());
-        // Lets the leader skip at once all that cannot match, instead of an index per round trip
-        // (the end of Raft §5.3).
+        // The hint lets the leader skip all entries that cannot match, instead of one index per
+        // round trip (end of Raft §5.3).
         var hint = log.findConflictByTerm(Math.min(m.index(), log.lastIndex()), m.logTerm());
         raft.send(MessageFactory.appendRejected(m.from(), raft.id, raft.term, m.index(), hint));
     }
@@ -116,7 +116,7 @@ final class Follower implements RoleHandler {
         raft.send(MessageFactory.heartbeatResponse(m.from(), raft.id, raft.term, m.context()));
     }
 
-    /** Replaces log and state by a snapshot, unless this member is as far already. */
+    /** Restores from a snapshot, unless this member already has its entries. */
     static void handleSnapshot(Raft raft, Message m) {
         var snapshot = m.snapshot() == null ? Snapshot.NONE : m.snapshot();
         boolean restored = restore(raft, snapshot);
@@ -143,7 +143,7 @@ final class Follower implements RoleHandler {
         }
         var last = log.lastEntryId();
         if (log.matches(new EntryId(snapshot.term(), snapshot.index()))) {
-            // The log has it all: the snapshot only says that it is committed.
+            // The log already contains the snapshot's entries, so only advance the commit index.
             raft.logger.info(
                     "%x [commit: %d, lastindex: %d, lastterm: %d] fast-forwarded commit to snapshot"
                             + " [index: %d, term: %d]",
@@ -170,7 +170,7 @@ final class Follower implements RoleHandler {
         return true;
     }
 
-    // ------------------------------------------------- requests for the leader
+    // ---- requests forwarded to the leader
 
     private void forwardProposal(Message m) throws ProposalDroppedException {
         if (raft.leader == Raft.NONE) {
@@ -192,7 +192,7 @@ final class Follower implements RoleHandler {
                     "%x no leader at term %d; dropping leader transfer msg", raft.id, raft.term);
             return;
         }
-        // The sender stays: it names who is to lead.
+        // Keep the sender field, which names the transferee.
         raft.send(
                 MessageFactory.plain(
                         MessageType.TRANSFER_LEADER, raft.leader, m.from(), raft.term));
@@ -204,7 +204,7 @@ final class Follower implements RoleHandler {
                     "%x no leader at term %d; dropping index reading msg", raft.id, raft.term);
             return;
         }
-        // A member speaks for itself only, not for one whose request it passes on.
+        // Include the term only in this member's own requests, not in those that it relays.
         long senderTerm = raft.config.reduceMessages() && sender(m) == raft.id ? raft.term : 0;
         raft.send(MessageFactory.readIndex(raft.leader, sender(m), senderTerm, m.entries()));
     }
@@ -226,7 +226,7 @@ final class Follower implements RoleHandler {
 
     private void forgetLeader() {
         if (raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED) {
-            // Then this member could vote, and the leader's lease would be worth nothing.
+            // Otherwise this member could vote, which would break the leader's lease.
             raft.logger.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
         } else if (raft.leader != Raft.NONE) {
             raft.logger.info("%x forgetting leader %x at term %d", raft.id, raft.leader, raft.term);

@@ -1,6 +1,6 @@
 package io.quorate.engine.raft;
 
-/** Formats trace lines, and only those somebody wants. Members are written as {@code %x}. */
+/** Formats log messages if their level is enabled. Member IDs are formatted with {@code %x}. */
 final class FormattingLogger {
     private final RaftLogger delegate;
 

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The member that appends to the log and replicates it (Raft §5.3, figure 2 "Leaders"). */
+/** The leader role, which appends to the log and replicates it (Raft §5.3, figure 2). */
 final class Leader implements RoleHandler {
     private static final byte[] NO_DATA = new byte[0];
 
@@ -25,19 +25,20 @@ final class Leader implements RoleHandler {
     private final FormattingLogger logger;
     private final ReadOnly readOnly = new ReadOnly();
 
-    /** Reads that came before this leader knew what is committed; see {@link #readIndex}. */
+    /** Reads received before this leader committed an entry in its term; see {@link #readIndex}. */
     private List<Message> pendingReads = new ArrayList<>();
 
     /**
-     * Index at or after the last membership change in the log. The next one is taken only when this
-     * index is applied, for two at once may have majorities that do not overlap.
+     * An index at or after the last configuration change in the log. Another change is accepted
+     * only once this index is applied, because the majorities of two concurrent changes need not
+     * overlap.
      */
     private long pendingConfIndex;
 
-    /** Index of the entry this leader started its term with. */
+    /** The index of the empty entry with which this leader started its term. */
     private long firstIndexOfTerm;
 
-    /** Data bytes of proposals that wait for commit. */
+    /** The payload size of the uncommitted proposals. */
     private long uncommittedBytes;
 
     private int heartbeatElapsed;
@@ -58,16 +59,17 @@ final class Leader implements RoleHandler {
         return transferee;
     }
 
-    /** Starts the term with an entry of its own, which commits all before it (Raft §5.4.2, §8). */
+    /** Appends an empty entry, whose commit also commits all earlier entries (Raft §5.4.2, §8). */
     void start() {
         var self = raft.tracker.get(raft.id);
         self.becomeReplicate();
         self.setRecentlyActive(true);
-        // Any entry so far may be a membership change; scanning for one could take long.
+        // Assume that any existing entry may be a configuration change; scanning the log could be
+        // slow.
         pendingConfIndex = log.lastIndex();
         firstIndexOfTerm = log.lastIndex() + 1;
         if (!appendEntries(List.of(new Entry(0, 0, EntryType.NORMAL, NO_DATA)))) {
-            throw new IllegalStateException("the first entry of a term was refused");
+            throw new IllegalStateException("the first entry of the term was dropped");
         }
     }
 
@@ -163,13 +165,13 @@ final class Leader implements RoleHandler {
         }
     }
 
-    // ---------------------------------------------------------------- proposals
+    // ---- proposals
 
     private void propose(Message m) throws ProposalDroppedException {
         if (m.entries().isEmpty()) {
             throw new IllegalArgumentException("a proposal needs at least one entry");
         }
-        // A leader that was removed carries on until it steps down, but takes nothing new.
+        // A removed leader continues until it steps down, but accepts no proposals.
         if (raft.tracker.get(raft.id) == null) throw new ProposalDroppedException();
         if (transferee != Raft.NONE) {
             logger.debug(
@@ -181,7 +183,10 @@ final class Leader implements RoleHandler {
         broadcastAppend();
     }
 
-    /** The entries, with membership changes that cannot be made now replaced by empty ones. */
+    /**
+     * Returns the entries, with configuration changes that are not allowed now replaced by empty
+     * entries.
+     */
     private List<Entry> validateConfChanges(List<Entry> proposed) {
         var checked = proposed;
         for (int i = 0; i < proposed.size(); i++) {
@@ -214,8 +219,8 @@ final class Leader implements RoleHandler {
     }
 
     /**
-     * Why this change cannot be made now, or "". Best effort: the membership that counts is the one
-     * at the time of apply.
+     * Returns why a change is not allowed now, or the empty string. This is best effort; the
+     * configuration at apply time decides.
      */
     private String rejectionReason(ConfChange change) {
         boolean joint = raft.tracker.membership().voters().isJoint();
@@ -230,12 +235,16 @@ final class Leader implements RoleHandler {
         return "";
     }
 
-    /** Appends to this member's own log; false when too much waits for commit. */
+    /**
+     * Appends to the leader's log. Returns false if the limit on uncommitted bytes would be
+     * exceeded.
+     */
     private boolean appendEntries(List<Entry> proposed) {
         long bytes = Entry.dataBytes(proposed);
         long limit = raft.config.maxUncommittedBytes();
-        // Into an empty backlog anything goes, or a large proposal could never be made; and an
-        // empty entry always goes, for the first of a term and the leave-joint must get through.
+        // With no uncommitted bytes any size is accepted, or a large proposal could never succeed.
+        // Empty entries are always accepted, because the first entry of a term and leave-joint must
+        // not be dropped.
         if (limit > 0 && uncommittedBytes > 0 && bytes > 0 && uncommittedBytes + bytes > limit) {
             logger.warn(
                     "%x appending new entries to log would exceed uncommitted entry size limit;"
@@ -251,20 +260,20 @@ final class Leader implements RoleHandler {
             entries.add(new Entry(raft.term, ++index, entry.type(), entry.data()));
         }
         long last = log.append(entries);
-        // Its own acknowledgement, which waits for its own disk.
+        // The leader acknowledges its own entries only once they are stable.
         raft.send(MessageFactory.appendAccepted(raft.id, raft.id, raft.term, last));
         return true;
     }
 
-    /** Frees the share of the backlog that these entries took. */
+    /** Subtracts applied entries from the uncommitted bytes. */
     void reduceUncommittedBytes(List<Entry> entries) {
-        // Entries of earlier terms were never counted, so this may undershoot.
+        // Entries of earlier terms were never added, so clamp at zero.
         uncommittedBytes = Math.max(uncommittedBytes - Entry.dataBytes(entries), 0);
     }
 
-    // ---------------------------------------------------------------- replication (Raft §5.3)
+    // ---- replication (Raft §5.3)
 
-    /** Sends what each member lacks, or at least the commit index. */
+    /** Sends each member its missing entries, or at least the commit index. */
     void broadcastAppend() {
         for (var member : raft.tracker.members()) {
             if (member.id != raft.id) sendAppend(member, true);
@@ -278,8 +287,9 @@ final class Leader implements RoleHandler {
     }
 
     /**
-     * Tells the commit index. A member that was sent all entries has nothing to answer that it does
-     * not answer to those; should that be lost, {@link #handleHeartbeatResponse} asks again.
+     * Sends the commit index. A member that has been sent all entries need not respond, because it
+     * acknowledges those. If that response is lost, {@link #handleHeartbeatResponse} sends another
+     * append.
      */
     private void sendCommit(Progress member) {
         boolean sentAll =
@@ -294,14 +304,18 @@ final class Leader implements RoleHandler {
         }
     }
 
-    /** Sends one append, or a snapshot where the log no longer reaches back; false if neither. */
+    /**
+     * Sends one append, or a snapshot if the entries are compacted. Returns false if nothing was
+     * sent.
+     */
     private boolean sendAppend(Progress member, boolean evenIfEmpty) {
         if (member.isPaused()) return false;
         long previous = member.next() - 1;
         long previousTerm = log.term(previous);
         if (previousTerm == RaftLogView.UNKNOWN_TERM) return sendSnapshot(member);
         List<Entry> entries = List.of();
-        // On a full window only empty appends go out; their answer tells whether all was lost.
+        // With a full window, send only an empty append. Its response reveals whether the messages
+        // in flight were lost.
         if (member.state() != Progress.State.REPLICATE || !member.inflights().isFull()) {
             try {
                 entries = log.entries(member.next(), raft.config.maxMessageBytes());
@@ -363,9 +377,9 @@ final class Leader implements RoleHandler {
                 raft.id, m.rejectHint(), m.logTerm(), m.from(), m.index());
         long nextProbe = m.rejectHint();
         if (m.logTerm() > 0) {
-            // The member's log has this term at the hint, and no higher one before it: skip all of
-            // ours that is higher. With the same on the other side, each probe gets past a whole
-            // term at least.
+            // The follower's terms up to the hint are at most this one, so skip our entries with
+            // higher terms. As the follower does the same, each probe skips at least one whole
+            // term.
             nextProbe = log.findConflictByTerm(m.rejectHint(), m.logTerm()).index();
         }
         if (!member.maybeDecrementTo(m.index(), nextProbe)) return;
@@ -376,15 +390,15 @@ final class Leader implements RoleHandler {
 
     private void handleAppendAccepted(Message m, Progress member) {
         boolean advanced = member.maybeUpdate(m.index());
-        // An answer that repeats what is known still ends a probe.
+        // A response that repeats the known match index still ends probing.
         boolean probed = member.match() == m.index() && member.state() == Progress.State.PROBE;
         if (!advanced && !probed) return;
         switch (member.state()) {
             case PROBE -> member.becomeReplicate();
             case REPLICATE -> member.inflights().freeUpTo(m.index());
             case SNAPSHOT -> {
-                // Wherever a snapshot came from and whatever its index: it is enough that the log
-                // continues it.
+                // The origin and index of the snapshot do not matter, provided that our log
+                // continues from it.
                 if (member.match() + 1 >= log.firstIndex()) {
                     logger.debug(
                             "%x recovered from needing snapshot, resumed sending replication"
@@ -403,7 +417,7 @@ final class Leader implements RoleHandler {
             sendCommit(member);
         }
         if (!remote) return;
-        // The answer may have made room in the window for more than one message.
+        // The response may have freed room in the window for several messages.
         while (sendAppend(member, false)) {}
         if (member.id == transferee && member.match() == log.lastIndex()) {
             logger.info(
@@ -412,13 +426,16 @@ final class Leader implements RoleHandler {
         }
     }
 
-    /** Raft §5.4.2: only entries of its own term are committed by counting, the rest with them. */
+    /**
+     * Advances the commit index. Only entries of the current term are committed by counting
+     * replicas (Raft §5.4.2).
+     */
     private boolean maybeCommit() {
         return log.maybeCommit(new EntryId(raft.term, raft.tracker.committedIndex()));
     }
 
     private void handleUnreachable(Message m, Progress member) {
-        // What is in flight is probably lost.
+        // The messages in flight are probably lost.
         if (member.state() == Progress.State.REPLICATE) member.becomeProbe();
         logger.debug(
                 "%x failed to send message to %x because it is unreachable [%s]",
@@ -432,17 +449,18 @@ final class Leader implements RoleHandler {
         logger.debug(
                 "%x snapshot %s, resumed sending replication messages to %x [%s]",
                 raft.id, m.reject() ? "failed" : "succeeded", m.from(), member);
-        // After success the member's own answer is awaited, after failure the next heartbeat.
+        // Wait for the follower's response after a success, and for the next heartbeat after a
+        // failure.
         member.pauseAppends();
     }
 
-    // ---------------------------------------------------------------- heartbeats, check-quorum
+    // ---- heartbeats and check-quorum
 
     private void broadcastHeartbeat() {
         var round = readOnly.heartbeatContext();
         for (var member : raft.tracker.members()) {
             if (member.id == raft.id) continue;
-            // Never past what matches: the member could commit an entry it does not share.
+            // Never exceed the match index, or the follower could commit a conflicting entry.
             long commit = Math.min(member.match(), log.committed());
             raft.send(MessageFactory.heartbeat(member.id, raft.id, raft.term, commit, round));
             member.sentCommit(commit);
@@ -452,7 +470,7 @@ final class Leader implements RoleHandler {
     private void handleHeartbeatResponse(Message m, Progress member) {
         member.setRecentlyActive(true);
         member.resumeAppends();
-        // Also to a member that has everything but is probed: its answer ends the probing.
+        // Also send to an up-to-date member in state PROBE, whose response ends the probing.
         if (member.match() < log.lastIndex() || member.state() == Progress.State.PROBE) {
             sendAppend(member, true);
         }
@@ -461,7 +479,7 @@ final class Leader implements RoleHandler {
         respondToConfirmedReads();
     }
 
-    /** Steps down when no majority was heard of since the last time (dissertation §6.2). */
+    /** Steps down unless a majority has been active since the last check (dissertation §6.2). */
     private void checkQuorum() {
         var members = raft.tracker.members();
         if (!raft.tracker.isQuorumActive()) {
@@ -473,12 +491,12 @@ final class Leader implements RoleHandler {
         }
     }
 
-    // ---------------------------------------------------------------- reads (dissertation §6.4)
+    // ---- ReadIndex (dissertation §6.4)
 
     private void readIndex(Message m) {
-        // A new leader has all committed entries, but knows which ones only once it has committed
-        // one of its own term. That goes for a single voter too: the commit index it restarted
-        // with may be older than what it acknowledged.
+        // A new leader has all committed entries, but knows the commit index only once it has
+        // committed an entry of its own term. This includes a single voter, whose stored commit
+        // index may be older than what it acknowledged.
         if (!hasCommittedInTerm()) {
             pendingReads.add(m);
         } else {
@@ -505,9 +523,9 @@ final class Leader implements RoleHandler {
     }
 
     /**
-     * A round of heartbeats shows that each of a majority was still in this term after the read had
-     * begun. The request shows that of its sender, and this leader knows it of itself: of up to
-     * three voters these two are a majority.
+     * Returns whether a read needs no heartbeat round. A round proves that a majority was still in
+     * this term after the read began. The request proves that for its sender, and the leader knows
+     * it for itself; with up to three voters, these two are a majority.
      */
     private boolean isConfirmedBySender(Message request) {
         if (request.logTerm() != raft.term || request.from() == raft.id) return false;
@@ -539,7 +557,7 @@ final class Leader implements RoleHandler {
         }
     }
 
-    // ---------------------------------------------------------------- transfer (§3.10)
+    // ---- leadership transfer (dissertation §3.10)
 
     private void handleTransferLeader(Progress member) {
         if (member.isLearner()) {
@@ -565,7 +583,7 @@ final class Leader implements RoleHandler {
         }
         logger.info(
                 "%x [term %d] starts to transfer leadership to %x", raft.id, raft.term, member.id);
-        // It has one election time-out from now.
+        // The transfer must finish within one election timeout.
         raft.electionElapsed = 0;
         transferee = member.id;
         if (member.match() == log.lastIndex()) {
@@ -578,11 +596,11 @@ final class Leader implements RoleHandler {
         }
     }
 
-    /** A transfer that takes longer than an election time-out will not happen. */
+    /** Aborts a transfer that has not finished within an election timeout. */
     private void abortTransfer() {
         if (transferee == Raft.NONE) return;
         transferee = Raft.NONE;
-        // The transfer may have been in the way of it.
+        // The transfer may have blocked the leave-joint proposal.
         maybeLeaveJoint();
     }
 
@@ -590,21 +608,21 @@ final class Leader implements RoleHandler {
         raft.send(MessageFactory.plain(MessageType.TIMEOUT_NOW, transferee, raft.id, raft.term));
     }
 
-    // ---------------------------------------------------------------- membership (Raft §6)
+    // ---- configuration changes (Raft §6)
 
-    /** Carries on under a new membership. */
+    /** Reacts to a new configuration. */
     void membershipChanged() {
         var self = raft.tracker.get(raft.id);
         if (self == null || self.isLearner()) {
             if (raft.config.stepDownOnRemoval()) raft.becomeFollower(raft.term, Raft.NONE);
             return;
         }
-        // Fewer votes may be needed now for what is in the log, and for reads that wait.
+        // A smaller quorum may commit more entries and confirm pending reads.
         if (maybeCommit()) {
             releasePendingReads();
             broadcastAppend();
         } else {
-            // New members need not wait for the next heartbeat.
+            // Probe new members without waiting for the next heartbeat.
             for (var member : raft.tracker.members()) {
                 if (member.id != raft.id) sendAppend(member, false);
             }
@@ -613,7 +631,7 @@ final class Leader implements RoleHandler {
         if (!raft.tracker.membership().voters().contains(transferee)) transferee = Raft.NONE;
     }
 
-    /** Proposes the end of a joint configuration that is to end by itself, once it is applied. */
+    /** Proposes to leave an auto-leave joint configuration once it has been applied. */
     void maybeLeaveJoint() {
         if (!raft.tracker.membership().autoLeave() || log.applied() < pendingConfIndex) return;
         var entry =
@@ -628,7 +646,8 @@ final class Leader implements RoleHandler {
                     "initiating automatic transition out of joint configuration %s",
                     raft.tracker.membership());
         } catch (ProposalDroppedException e) {
-            // A transfer is running. Either the next leader does it, or this one when it is over.
+            // A transfer is in progress. The next leader will propose it, or this one if the
+            // transfer fails.
             logger.debug(
                     "not initiating automatic transition out of joint configuration %s: %s",
                     raft.tracker.membership(), e.getMessage());

@@ -8,47 +8,51 @@ import io.quorate.engine.raft.protocol.Snapshot;
 import java.util.List;
 
 /**
- * The stable part of the log, as the algorithm reads it. All calls come from the thread that drives
- * the {@link RawNode}.
+ * Read access to the stable part of the log. Called only by the thread that drives the {@link
+ * RawNode}.
  */
 public interface LogStorage {
-    /** Hard state and membership to start from. */
+    /** Returns the stored hard state and configuration. */
     InitialState initialState();
 
     /**
-     * Entries [low, high) up to {@code maxBytes} of data, at least one.
+     * Returns the entries {@code [low, high)}, limited to {@code maxBytes} of data but at least
+     * one.
      *
-     * @throws CompactedException when {@code low} is before {@link #firstIndex()}
-     * @throws UnavailableException when {@code high} is past {@link #lastIndex()} + 1
+     * @throws CompactedException if {@code low} is less than {@link #firstIndex()}
+     * @throws UnavailableException if {@code high} is greater than {@link #lastIndex()} + 1
      */
     List<Entry> entries(long low, long high, long maxBytes)
             throws CompactedException, UnavailableException;
 
     /**
-     * Term of an entry in [firstIndex - 1, lastIndex].
+     * Returns the term of an entry in {@code [firstIndex - 1, lastIndex]}.
      *
-     * @throws CompactedException when the index is before that
-     * @throws UnavailableException when it is after that
+     * @throws CompactedException if the index is below that range
+     * @throws UnavailableException if the index is above that range
      */
     long term(long index) throws CompactedException, UnavailableException;
 
-    /** Index of the last stable entry, or of the snapshot when there is none. */
+    /** Returns the index of the last stable entry, or of the snapshot if there are no entries. */
     long lastIndex();
 
-    /** Index of the first entry still held; one past the snapshot when there is none. */
+    /**
+     * Returns the index of the first available entry, or the snapshot index plus one if there are
+     * no entries.
+     */
     long firstIndex();
 
     /**
-     * The newest snapshot that can be sent.
+     * Returns the latest snapshot.
      *
-     * @throws SnapshotPendingException when none is ready yet; the algorithm asks again later
+     * @throws SnapshotPendingException if none is ready yet; Raft retries later
      */
     Snapshot snapshot() throws SnapshotPendingException;
 
-    /** What a restart begins with. */
+    /** The state from which a node starts. */
     record InitialState(HardState hardState, ConfState conf) {}
 
-    /** The entry was compacted away. */
+    /** The requested entry has been compacted. */
     final class CompactedException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -57,7 +61,7 @@ public interface LogStorage {
         }
     }
 
-    /** The entry is not there yet. */
+    /** The requested entry does not exist yet. */
     final class UnavailableException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -66,7 +70,7 @@ public interface LogStorage {
         }
     }
 
-    /** A snapshot is being made. */
+    /** The snapshot is still being created. */
     final class SnapshotPendingException extends Exception {
         private static final long serialVersionUID = 1;
 

@@ -1,6 +1,8 @@
 package io.quorate.engine.raft;
 
-/** A proposal was not taken; nothing of it is in the log, so it may be tried again. */
+/**
+ * Thrown if Raft drops a proposal. Nothing was appended to the log, so the proposal may be retried.
+ */
 public final class ProposalDroppedException extends Exception {
     private static final long serialVersionUID = 1;
 

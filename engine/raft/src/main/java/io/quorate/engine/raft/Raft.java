@@ -12,47 +12,52 @@ import io.quorate.engine.raft.protocol.MessageFactory;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.raft.tracker.ProgressTracker;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * The state of one member (Raft figure 2) and the rules that hold in every role: terms, votes, and
- * the change of roles. What is special to a role is in {@link Follower}, {@link Candidate} and
- * {@link Leader}.
+ * The state of one member (Raft figure 2) and the rules common to all roles: terms, votes and role
+ * transitions. Role-specific behaviour is in {@link Follower}, {@link Candidate} and {@link
+ * Leader}.
  *
  * <pre>
  * from           to             when                                              term, vote
- * -------------  -------------  ------------------------------------------------  -----------------
+ * -------------  -------------  ------------------------------------------------  ---------------
  * (start)        FOLLOWER       always                                            as stored
- * FOLLOWER       PRE_CANDIDATE  election time-out or campaign, with pre-vote      unchanged
- * FOLLOWER       CANDIDATE      the same without pre-vote; TIMEOUT_NOW            term + 1, itself
- * PRE_CANDIDATE  PRE_CANDIDATE  election time-out                                 unchanged
- * PRE_CANDIDATE  CANDIDATE      a majority would vote for it                      term + 1, itself
- * PRE_CANDIDATE  FOLLOWER       a majority would not; a leader of this term       unchanged
- * CANDIDATE      CANDIDATE      election time-out, without pre-vote               term + 1, itself
- * CANDIDATE      PRE_CANDIDATE  election time-out, with pre-vote                  unchanged
- * CANDIDATE      LEADER         a majority voted for it                           unchanged
- * CANDIDATE      FOLLOWER       a majority did not; a leader of this term         unchanged
- * LEADER         FOLLOWER       no majority heard (check-quorum); left the group  unchanged
- * any            FOLLOWER       a message of a higher term, except pre-votes      that term, nobody
+ * FOLLOWER       PRE_CANDIDATE  election timeout or campaign, with pre-vote       unchanged
+ * FOLLOWER       CANDIDATE      the same without pre-vote, or TIMEOUT_NOW         term + 1, self
+ * PRE_CANDIDATE  PRE_CANDIDATE  election timeout                                  unchanged
+ * PRE_CANDIDATE  CANDIDATE      pre-vote won                                      term + 1, self
+ * PRE_CANDIDATE  FOLLOWER       pre-vote lost, or message from current leader     unchanged
+ * CANDIDATE      CANDIDATE      election timeout, without pre-vote                term + 1, self
+ * CANDIDATE      PRE_CANDIDATE  election timeout, with pre-vote                   unchanged
+ * CANDIDATE      LEADER         election won                                      unchanged
+ * CANDIDATE      FOLLOWER       election lost, or message from current leader     unchanged
+ * LEADER         FOLLOWER       check-quorum fails, or no longer a voter          unchanged
+ * any            FOLLOWER       message with a higher term, except pre-votes      that term, none
  * </pre>
  *
- * A vote or an acknowledgement promises that something survives a crash, so those answers wait
- * until what they promise is stable ({@link #messagesAfterAppend}); everything else goes out at
- * once. A member's own vote and its own acknowledgement take the same way, so that a leader never
- * counts itself before its own disk has spoken (dissertation §10.2.1).
+ * Votes and acknowledgements assert that state is durable, so they are sent only once it is stable
+ * ({@link #messagesAfterAppend}); all other messages are sent immediately. A member's own vote and
+ * acknowledgement take the same path, so a leader never counts itself before its own write is
+ * durable (dissertation §10.2.1).
  */
 public final class Raft {
     static final long NONE = 0;
 
-    /** Context of a VOTE that the old leader asked for; it is heard even within its lease. */
+    /**
+     * The context of a VOTE during a leadership transfer. Such a request overrides the leader
+     * lease.
+     */
     private static final byte[] TRANSFER = "CampaignTransfer".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] NO_CONTEXT = new byte[0];
 
-    /** The ways into an election. */
+    /** The types of campaign. */
     enum Campaign {
         PRE_ELECTION,
         ELECTION,
@@ -67,25 +72,32 @@ public final class Raft {
     ProgressTracker tracker;
 
     /**
-     * The membership before the snapshot that is being put in place, or null. Entries that were
-     * handed out for apply before the snapshot came are still made in it, not in the newer one.
+     * The configuration before the snapshot that is being installed, or null. Changes that were
+     * returned for apply before the snapshot arrived are applied to it, not to the newer
+     * configuration.
      */
-    private ProgressTracker preSnapshotTracker;
+    private @Nullable ProgressTracker preSnapshotTracker;
 
     long term;
     long vote;
     long leader;
     RoleHandler roleHandler;
 
-    /** Ticks since the leader was heard of; on a leader, since the last check-quorum round. */
+    /**
+     * Ticks since the last message from the leader. On the leader, ticks since the last quorum
+     * check.
+     */
     int electionElapsed;
 
     public int randomizedElectionTicks;
 
-    /** Messages to other members that may leave at once. */
+    /** Messages to other members that may be sent immediately. */
     List<Message> messages = new ArrayList<>();
 
-    /** Messages, also to this member, that wait until all that is unstable now is stable. */
+    /**
+     * Messages, including those to this member, that must wait until the currently unstable state
+     * is stable.
+     */
     List<Message> messagesAfterAppend = new ArrayList<>();
 
     List<ReadState> readStates = new ArrayList<>();
@@ -140,9 +152,9 @@ public final class Raft {
         roleHandler.tick();
     }
 
-    // ---------------------------------------------------------------- messages in
+    // ---- incoming messages
 
-    /** Takes one message. */
+    /** Processes one message. */
     void step(Message m) throws ProposalDroppedException {
         if (m.term() > term && !stepHigherTerm(m)) return;
         if (m.term() != 0 && m.term() < term) {
@@ -178,14 +190,13 @@ public final class Raft {
     }
 
     /**
-     * A higher term ends whatever this member was doing in its own (Raft §5.1). False if the
-     * message is not to be looked at any further.
+     * Handles a message with a higher term, which normally makes this member a follower (Raft
+     * §5.1). Returns false if the message must be ignored.
      */
     private boolean stepHigherTerm(Message m) {
         boolean voteRequest = m.type() == MessageType.VOTE || m.type() == MessageType.PRE_VOTE;
         if (voteRequest && !Arrays.equals(m.context(), TRANSFER) && inLeaderLease()) {
-            // A member that lost touch, or was removed, must not depose a leader that works (Raft
-            // §6).
+            // A partitioned or removed member must not depose a healthy leader (Raft §6).
             var last = log.lastEntryId();
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] ignored %s from %x"
@@ -203,7 +214,7 @@ public final class Raft {
                     config.electionTicks() - electionElapsed);
             return false;
         }
-        // A pre-vote is about a term that may never be; the same goes for its consent.
+        // A pre-vote request, and a granted pre-vote, carry a future term that may never start.
         if (m.type() == MessageType.PRE_VOTE) return true;
         if (m.type() == MessageType.PRE_VOTE_RESP && !m.reject()) return true;
         logger.info(
@@ -224,18 +235,21 @@ public final class Raft {
     private void stepLowerTerm(Message m) {
         boolean fromLeader = m.type() == MessageType.HEARTBEAT || m.type() == MessageType.APP;
         if (fromLeader && (config.checkQuorum() || config.preVote())) {
-            // This member's higher term may be stuck: with check-quorum nobody answers its votes,
-            // with pre-vote nobody follows its term. The answer shows the term to the old leader.
+            // This member may be stuck at a higher term: with check-quorum its vote requests are
+            // ignored, and with pre-vote its term is not adopted. The response tells the old leader
+            // the term.
             send(MessageFactory.appendAccepted(m.from(), id, term, 0));
         } else if (m.type() == MessageType.PRE_VOTE) {
-            // Unanswered, a candidate of a lower term with the better log could wait for ever.
+            // Without a response, a candidate with a lower term but a better log could wait
+            // forever.
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
                     voteArguments(m, log.lastEntryId()));
             send(MessageFactory.voteResponse(MessageType.PRE_VOTE_RESP, m.from(), id, term, true));
         } else if (m.type() == MessageType.STORAGE_APPEND_RESP) {
-            // Entries of an older term may be about to be overwritten by a write on its way.
+            // Entries written in an older term may be overwritten by a write that is still in
+            // flight.
             if (m.index() != 0) {
                 logger.info(
                         "%x [term: %d] ignored entry appends from a %s message with lower term"
@@ -254,7 +268,7 @@ public final class Raft {
         if (markEntriesStable && m.index() != 0) {
             log.unstable().stableTo(new EntryId(m.logTerm(), m.index()));
         }
-        // A snapshot holds committed state, which is good in any term.
+        // A snapshot contains only committed state, which is valid in any term.
         if (m.snapshot() != null && !m.snapshot().isEmpty()) {
             log.unstable().snapshotStable(m.snapshot().index());
             if (log.unstable().snapshot() == null) preSnapshotTracker = null;
@@ -275,9 +289,9 @@ public final class Raft {
         if (roleHandler instanceof Leader leaderRole) leaderRole.maybeLeaveJoint();
     }
 
-    // ---------------------------------------------------------------- messages out
+    // ---- outgoing messages
 
-    /** Queues a message for the time it may leave. */
+    /** Queues a message, either for immediate sending or until the pending writes are stable. */
     void send(Message m) {
         switch (m.type()) {
             case APP_RESP, VOTE_RESP, PRE_VOTE_RESP -> messagesAfterAppend.add(m);
@@ -292,7 +306,7 @@ public final class Raft {
                     READ_INDEX,
                     READ_INDEX_RESP,
                     PRE_VOTE -> {
-                assert m.to() != id : "message to itself: " + m.type();
+                assert m.to() != id : "message addressed to self: " + m.type();
                 messages.add(m);
             }
             case HUP,
@@ -305,11 +319,12 @@ public final class Raft {
                     STORAGE_APPLY,
                     STORAGE_APPLY_RESP,
                     FORGET_LEADER ->
-                    throw new IllegalArgumentException(m.type() + " is not for other members");
+                    throw new IllegalArgumentException(
+                            m.type() + " cannot be sent to another member");
         }
     }
 
-    // ---------------------------------------------------------------- change of roles
+    // ---- role transitions
 
     private void reset(long newTerm) {
         if (term != newTerm) {
@@ -342,7 +357,7 @@ public final class Raft {
 
     private void becomePreCandidate() {
         assert role() != RaftRole.LEADER : "invalid transition [leader -> pre-candidate]";
-        // Nothing is given away yet: term and vote stay (dissertation §9.6).
+        // A pre-candidate changes neither its term nor its vote (dissertation §9.6).
         tracker.resetVotes();
         leader = NONE;
         roleHandler = new Candidate(this, RaftRole.PRE_CANDIDATE);
@@ -360,9 +375,9 @@ public final class Raft {
         leaderRole.broadcastAppend();
     }
 
-    // ---------------------------------------------------------------- elections (Raft §5.2)
+    // ---- elections (Raft §5.2)
 
-    /** Starts an election, if this member can win one. */
+    /** Starts an election if this member is eligible. */
     void hup(Campaign kind) {
         if (role() == RaftRole.LEADER) {
             logger.debug("%x ignoring MsgHup because already leader", id);
@@ -379,7 +394,7 @@ public final class Raft {
         }
     }
 
-    /** Counts a tick without a leader, and campaigns when it was too many. */
+    /** Advances the election timer and campaigns when it expires. */
     void tickElection() {
         electionElapsed++;
         if (electionElapsed >= randomizedElectionTicks && isPromotable()) {
@@ -388,15 +403,19 @@ public final class Raft {
         }
     }
 
-    /** Whether this member may lead: a voter, by what it knows, that is not amid a snapshot. */
+    /**
+     * Returns whether this member may become leader: it is a voter and is not installing a
+     * snapshot.
+     */
     boolean isPromotable() {
         var self = tracker.get(id);
         return self != null && !self.isLearner() && log.unstable().snapshot() == null;
     }
 
     /**
-     * With a change committed but not applied here, this member may count votes by a configuration
-     * that is two steps old, and two of those need not overlap.
+     * Returns whether a configuration change is committed but not applied. This member could then
+     * count votes in a configuration that is two changes old, whose majority need not overlap the
+     * current one.
      */
     private boolean hasUnappliedConfChange() {
         long low = log.applied() + 1;
@@ -407,7 +426,10 @@ public final class Raft {
                 batch = log.slice(low, high, config.maxCommittedBytesPerReady());
             } catch (LogStorage.CompactedException e) {
                 throw new IllegalStateException(
-                        "the log was compacted past what is applied (%d)".formatted(low - 1), e);
+                        "the log was compacted past the applied index (%d)"
+                                .formatted(low - 1)
+                                .formatted(low - 1),
+                        e);
             }
             for (var entry : batch) if (entry.type() != EntryType.NORMAL) return true;
             low += batch.size();
@@ -415,12 +437,12 @@ public final class Raft {
         return false;
     }
 
-    /** Asks all voters for their vote, or for the promise of one. */
+    /** Sends vote or pre-vote requests to all voters. */
     void campaign(Campaign kind) {
         boolean preVote = kind == Campaign.PRE_ELECTION;
         if (preVote) becomePreCandidate();
         else becomeCandidate();
-        // A pre-vote asks about the term that a real election would have.
+        // A pre-vote is for the term that the real election would have.
         long electionTerm = preVote ? term + 1 : term;
         var request = preVote ? MessageType.PRE_VOTE : MessageType.VOTE;
         var context = kind == Campaign.TRANSFER ? TRANSFER : NO_CONTEXT;
@@ -428,7 +450,7 @@ public final class Raft {
         for (int i = 0; i < voters.size(); i++) {
             long to = voters.get(i);
             if (to == id) {
-                // Its own vote counts when it is stable, like everybody's.
+                // The member's own vote counts only once it is stable, like any other.
                 send(
                         MessageFactory.voteResponse(
                                 responseType(request), id, id, electionTerm, false));
@@ -446,19 +468,20 @@ public final class Raft {
         boolean preVote = m.type() == MessageType.PRE_VOTE;
         var response = responseType(m.type());
         var last = log.lastEntryId();
-        // One vote per term (Raft §5.2), none for others while a leader of this term is known; a
-        // pre-vote for a later term gives nothing away.
+        // Grant one vote per term (Raft §5.2), and none if a leader of this term is known. A
+        // pre-vote for a later term commits this member to nothing.
         boolean canVote =
                 vote == m.from()
                         || (vote == NONE && leader == NONE)
                         || (preVote && m.term() > term);
-        // Learners vote too: one may have been promoted without knowing it yet, and be needed.
+        // Learners vote too, because one may have been promoted without knowing it and be needed
+        // for the quorum.
         if (canVote && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] cast %s for %x"
                             + " [logterm: %d, index: %d] at term %d",
                     voteArguments(m, last));
-            // The term of the request: a pre-candidate would take an older one for outdated.
+            // Respond with the term of the request; a pre-candidate would ignore a lower one.
             send(MessageFactory.voteResponse(response, m.from(), id, m.term(), false));
             if (!preVote) {
                 electionElapsed = 0;
@@ -491,9 +514,9 @@ public final class Raft {
         return request == MessageType.PRE_VOTE ? MessageType.PRE_VOTE_RESP : MessageType.VOTE_RESP;
     }
 
-    // ---------------------------------------------------------------- membership (Raft §6)
+    // ---- configuration changes (Raft §6)
 
-    /** Makes a committed membership change. */
+    /** Applies a committed configuration change. */
     ConfState applyConfChange(ConfChange change) {
         var target = preSnapshotTracker != null ? preSnapshotTracker : tracker;
         try {
@@ -508,7 +531,7 @@ public final class Raft {
         }
     }
 
-    /** Takes the membership of a snapshot whose state is yet to be put in place. */
+    /** Switches to the configuration of a snapshot that has not been installed yet. */
     void adoptSnapshotMembership(ConfState conf) {
         if (preSnapshotTracker == null) preSnapshotTracker = tracker;
         restoreMembership(conf);
@@ -524,7 +547,8 @@ public final class Raft {
         membershipChanged();
         var restored = tracker.membership().toConfState();
         if (!restored.equals(conf)) {
-            throw new IllegalStateException("membership " + conf + " came out as " + restored);
+            throw new IllegalStateException(
+                    "configuration " + conf + " was restored as " + restored);
         }
     }
 

@@ -4,39 +4,40 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 
 /**
- * Settings of one {@link RawNode}.
+ * The settings of a {@link RawNode}.
  *
- * @param id this member, not 0 and not one of the {@link RawNode#APPEND_THREAD local targets}
- * @param electionTicks ticks without a leader before an election starts, more than {@code
- *     heartbeatTicks}; the real time-out is drawn from [electionTicks, 2 * electionTicks)
- * @param heartbeatTicks ticks between heartbeats, from 1
- * @param storage stable log
- * @param applied last index that the state has applied, for a restart; taken as committed even when
- *     the stored hard state does not know
- * @param asyncStorageWrites see {@link Ready}
- * @param maxMessageBytes largest payload of one append message; 0 for one entry per message
- * @param maxCommittedBytesPerReady largest payload handed out for apply and not reported applied; 0
- *     for {@code maxMessageBytes}
- * @param maxUncommittedBytes payload of proposals that may wait for commit, 0 for no bound
- * @param maxInflightMessages append messages in flight to one follower, from 1
- * @param maxInflightBytes their payload, at least {@code maxMessageBytes}, or 0 for no bound
- * @param checkQuorum whether a leader steps down that hears no majority for an election time-out,
- *     and members refuse to vote while they hear from a leader
- * @param preVote whether elections ask first without raising the term (dissertation §9.6)
+ * @param id the ID of this member; neither 0 nor a {@link RawNode#APPEND_THREAD local target}
+ * @param electionTicks the election timeout, greater than {@code heartbeatTicks}; the actual
+ *     timeout is randomized in {@code [electionTicks, 2 * electionTicks)}
+ * @param heartbeatTicks the heartbeat interval, at least 1
+ * @param storage the stable log
+ * @param applied the applied index at a restart; treated as committed even if the stored commit
+ *     index is lower
+ * @param asyncStorageWrites whether storage work is requested by messages; see {@link Ready}
+ * @param maxMessageBytes the maximum size of the entries in one append message; 0 for one entry per
+ *     message
+ * @param maxCommittedBytesPerReady the maximum size of entries returned for apply but not yet
+ *     applied; 0 for {@code maxMessageBytes}
+ * @param maxUncommittedBytes the maximum payload of uncommitted proposals; 0 for no limit
+ * @param maxInflightMessages the maximum number of append messages in flight to one follower, at
+ *     least 1
+ * @param maxInflightBytes their maximum payload, at least {@code maxMessageBytes}; 0 for no limit
+ * @param checkQuorum whether a leader steps down if no quorum is active for an election timeout,
+ *     and followers of an active leader ignore vote requests
+ * @param preVote whether to use the pre-vote phase (dissertation §9.6)
  * @param disableProposalForwarding whether followers drop proposals instead of forwarding them
- * @param stepDownOnRemoval whether a leader that left the voters steps down
- * @param random draws the election time-outs
- * @param logger sink for what happens, for transcripts and logs; never null
+ * @param stepDownOnRemoval whether a leader steps down when it is removed or demoted
+ * @param random randomizes the election timeout
+ * @param logger receives log messages; not null
  * @param readMode how read indexes are confirmed
- * @param disableConfChangeValidation whether membership changes enter the log unchecked; only for
- *     callers that serialise and check them on their own
- * @param applyUnstableEntries whether committed entries are handed out before they are stable on
- *     this member, in the same {@link Ready} that stores them. Only without asynchronous storage
- *     writes, and only for callers that apply after they stored. Off by default: then whatever was
- *     applied here is in the log here
- * @param reduceMessages whether this member spares messages that etcd's Raft sends (ADR 28): it
- *     asks for no answer to a new commit index, and its requests for a read index count as answers
- *     to a heartbeat. Members with and without go together
+ * @param disableConfChangeValidation whether configuration changes are appended unchecked; only for
+ *     callers that serialize and validate them
+ * @param applyUnstableEntries whether committed entries may be returned for apply in the same
+ *     {@link Ready} that persists them. Requires synchronous storage writes and a caller that
+ *     persists before it applies. If false, every applied entry is in the local stable log
+ * @param reduceMessages whether to omit some messages that etcd-io/raft sends (ADR 28): commit
+ *     notices need no response, and a follower's ReadIndex request counts as its heartbeat
+ *     response. Members with different settings interoperate
  */
 public record RaftConfig(
         long id,
@@ -60,13 +61,13 @@ public record RaftConfig(
         boolean disableConfChangeValidation,
         boolean applyUnstableEntries,
         boolean reduceMessages) {
-    /** How a leader makes sure that it still leads before it answers a read (§6.4). */
+    /** How the leader confirms its leadership before it serves a read (dissertation §6.4). */
     public enum ReadMode {
-        /** A majority answers a heartbeat sent after the read arrived. */
+        /** A quorum must respond to a heartbeat sent after the read arrived. */
         SAFE,
         /**
-         * The leader trusts the lease that check-quorum gives it (§6.4.1). Reads may be stale when
-         * clocks drift or a process is stopped for longer than an election time-out.
+         * The leader relies on the lease that check-quorum provides (dissertation §6.4.1). Reads
+         * may be stale if clocks drift or a process pauses for longer than an election timeout.
          */
         LEASE_BASED
     }
@@ -93,15 +94,15 @@ public record RaftConfig(
                 "lease-based reads need checkQuorum");
         check(
                 !(applyUnstableEntries && asyncStorageWrites),
-                "applyUnstableEntries does not go with asyncStorageWrites");
+                "applyUnstableEntries cannot be combined with asyncStorageWrites");
         if (maxCommittedBytesPerReady == 0) {
             maxCommittedBytesPerReady = Math.max(1, maxMessageBytes);
         }
     }
 
     /**
-     * Settings with safe reads, checked membership changes, only stable entries applied, and
-     * shortcuts.
+     * Creates a configuration with {@link ReadMode#SAFE}, validated configuration changes, apply of
+     * stable entries only, and message reduction.
      */
     public RaftConfig(
             long id,

@@ -8,18 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The log as the algorithm sees it: what storage holds, overlaid by what is still unstable, and how
- * far it is committed and applied.
+ * Raft's view of the log: the stable storage overlaid with the unstable entries, plus the commit
+ * and apply positions. Corresponds to {@code raftLog} in etcd-io/raft.
  *
  * <pre>
- *   applied  <=  applying  <=  committed  <=  lastIndex
- *   first index of storage  <=  unstable offset  <=  lastIndex + 1
+ *   applied  ≤  applying  ≤  committed  ≤  lastIndex
+ *   first index of storage  ≤  unstable offset  ≤  lastIndex + 1
  * </pre>
  */
 public final class RaftLogView {
     static final long NO_LIMIT = Long.MAX_VALUE;
 
-    /** Term of an index that is compacted away or not there yet. */
+    /** The term of an index that is compacted or beyond the end of the log. */
     static final long UNKNOWN_TERM = -1;
 
     private final LogStorage storage;
@@ -31,14 +31,16 @@ public final class RaftLogView {
     private long committed;
     private long applying;
     private long applied;
-    // Encoded bytes of entries handed out for apply and not reported applied.
+    // The encoded size of the entries returned for apply but not yet applied.
     private long applyingBytes;
     private boolean applyingPaused;
 
     /**
-     * @param maxApplyingBytes bound on entries handed out for apply and not reported applied, from
+     * Creates a view of the stable log.
+     *
+     * @param maxApplyingBytes the limit on entries returned for apply but not yet applied; at least
      *     1
-     * @param applyUnstable whether committed entries that are not stable here may be handed out
+     * @param applyUnstable whether committed entries may be applied before they are stable locally
      */
     RaftLogView(
             LogStorage storage,
@@ -50,7 +52,7 @@ public final class RaftLogView {
         this.maxApplyingBytes = maxApplyingBytes;
         this.applyUnstable = applyUnstable;
         this.logger = logger;
-        // What was compacted away was committed and applied.
+        // Compacted entries were committed and applied.
         committed = storage.firstIndex() - 1;
         applying = committed;
         applied = committed;
@@ -69,20 +71,20 @@ public final class RaftLogView {
     }
 
     /**
-     * Takes up where this member stood before a restart.
+     * Restores the commit and applied indexes after a restart.
      *
-     * @param storedCommit commit index of the stored hard state, 0 for none
-     * @param stateApplied last index that the state holds, 0 to start from the compacted index
+     * @param storedCommit the commit index in the stored hard state, or 0
+     * @param stateApplied the applied index of the state, or 0 to start from the compacted index
      */
     void restart(long storedCommit, long stateApplied) {
-        // The commit index is not forced to disk, so the state may have outlived it. What was
-        // applied was committed.
+        // The commit index is not synced, so the state may be ahead of it. Applied entries are
+        // committed.
         long index = Math.max(storedCommit, stateApplied);
         if (index > lastIndex() || (storedCommit != 0 && index < committed)) {
             throw new IllegalStateException(
                     "commit index %d (applied %d) is out of range [%d, %d]; the log, the hard state"
                                     .formatted(storedCommit, stateApplied, committed, lastIndex())
-                            + " and the state do not belong together, or the log lost its tail");
+                            + " and the state machine do not match, or the log lost its tail");
         }
         committed = Math.max(committed, index);
         if (stateApplied > 0) appliedTo(stateApplied, 0);
@@ -106,7 +108,10 @@ public final class RaftLogView {
         return new EntryId(term, index);
     }
 
-    /** Term at this index, {@link #UNKNOWN_TERM} outside [firstIndex - 1, lastIndex]. */
+    /**
+     * Returns the term at an index, or {@link #UNKNOWN_TERM} outside {@code [firstIndex - 1,
+     * lastIndex]}.
+     */
     long term(long index) {
         long term = unstable.term(index);
         if (term >= 0) return term;
@@ -122,12 +127,15 @@ public final class RaftLogView {
         return Math.max(term(index), 0);
     }
 
-    /** Whether this log holds that entry; terms and indexes name entries (Raft §5.3). */
+    /** Returns whether the log contains an entry with this index and term (Raft §5.3). */
     boolean matches(EntryId id) {
         return term(id.index()) == id.term();
     }
 
-    /** Whether a log that ends with this entry is at least as up to date as ours (Raft §5.4.1). */
+    /**
+     * Returns whether a log that ends with this entry is at least as up to date as this one (Raft
+     * §5.4.1).
+     */
     public boolean isUpToDate(EntryId last) {
         var local = lastEntryId();
         return last.term() > local.term()
@@ -135,11 +143,11 @@ public final class RaftLogView {
     }
 
     /**
-     * Takes entries from a leader when this log holds the entry before them (Raft §5.3).
+     * Appends entries from the leader if the log contains the preceding entry (Raft §5.3).
      *
-     * @param leaderCommit the leader's commit index; ours follows as far as the logs are known to
+     * @param leaderCommit the leader's commit index, which is adopted up to the last entry known to
      *     match
-     * @return index up to which the logs match now, or -1 when the entry before is not here
+     * @return the index up to which the logs now match, or -1 if the preceding entry is missing
      */
     long maybeAppend(EntryId previous, List<Entry> entries, long leaderCommit) {
         if (!matches(previous)) return -1;
@@ -151,8 +159,8 @@ public final class RaftLogView {
     }
 
     /**
-     * Position of the first entry that this log does not hold or holds with another term. Skipping
-     * the ones before it matters: an old append must not cut off what a newer one brought.
+     * Returns the position of the first entry that is missing or conflicts. Matching entries must
+     * be skipped, or a delayed append could truncate newer entries.
      */
     private int findFirstNew(List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
@@ -168,7 +176,7 @@ public final class RaftLogView {
         return entries.size();
     }
 
-    /** Appends entries, which replace what stands at their indexes; returns the last index. */
+    /** Appends entries, truncating the log at the first of them, and returns the last index. */
     long append(List<Entry> entries) {
         if (entries.isEmpty()) return lastIndex();
         long after = entries.getFirst().index() - 1;
@@ -182,9 +190,9 @@ public final class RaftLogView {
     }
 
     /**
-     * The highest index up to {@code index} where this log may match another one of which only
-     * (index, term) is known: terms never fall within a log, so ours must not be greater. A term of
-     * 0 in the answer means unknown.
+     * Returns the last entry at or before {@code index} whose term is at most {@code term}. Terms
+     * never decrease within a log, so this is the last possible match with a log that contains
+     * (index, term). A term of 0 in the result means unknown.
      */
     EntryId findConflictByTerm(long index, long term) {
         for (long i = index; i > 0; i--) {
@@ -208,47 +216,50 @@ public final class RaftLogView {
         committed = index;
     }
 
-    /** Commits up to this entry if it is one of this log's and not committed yet. */
+    /** Commits up to an entry if the log contains it and it is not committed yet. */
     boolean maybeCommit(EntryId id) {
         if (id.index() <= committed || id.term() == 0 || !matches(id)) return false;
         commitTo(id.index());
         return true;
     }
 
-    /** Whether there are entries to hand out for apply. */
+    /** Returns whether there are committed entries to apply. */
     boolean hasNextCommitted() {
-        // A snapshot comes first; what to apply on top of it is known once it is in place.
+        // A pending snapshot must be installed before any entry is applied.
         return !applyingPaused && unstable.snapshot() == null && applying < maxAppliable();
     }
 
-    /** Entries to hand out for apply. */
+    /** Returns the next committed entries to apply. */
     List<Entry> nextCommitted() {
         if (!hasNextCommitted()) return List.of();
         try {
             return slice(applying + 1, maxAppliable() + 1, maxApplyingBytes - applyingBytes);
         } catch (LogStorage.CompactedException e) {
             throw new IllegalStateException(
-                    "the log was compacted past what is applied (%d)".formatted(applied), e);
+                    "the log was compacted past the applied index (%d)"
+                            .formatted(applied)
+                            .formatted(applied),
+                    e);
         }
     }
 
-    /** Committed means stable on a majority, which need not include this member. */
+    /** A committed entry is stable on a quorum, which need not include this member. */
     private long maxAppliable() {
         return applyUnstable ? committed : Math.min(committed, unstable.offset() - 1);
     }
 
-    /** Entries were handed out for apply. */
+    /** Records that entries were returned for apply. */
     void acceptApplying(List<Entry> entries) {
         applying = entries.getLast().index();
         applyingBytes += Entry.encodedBytes(entries);
-        // When not all fitted, the next one would cross the bound.
+        // If entries were left out, the next one would exceed the limit.
         applyingPaused = applyingBytes >= maxApplyingBytes || applying < maxAppliable();
     }
 
     /**
-     * Entries were applied.
+     * Records that entries were applied.
      *
-     * @param bytes their encoded bytes, as they were counted when handed out
+     * @param bytes their encoded size, as counted by {@link #acceptApplying}
      */
     void appliedTo(long index, long bytes) {
         if (index < applied || index > committed) {
@@ -262,13 +273,13 @@ public final class RaftLogView {
         applyingPaused = applyingBytes >= maxApplyingBytes;
     }
 
-    /** The newest snapshot there is. */
+    /** Returns the latest snapshot. */
     Snapshot snapshot() throws LogStorage.SnapshotPendingException {
         var received = unstable.snapshot();
         return received != null ? received : storage.snapshot();
     }
 
-    /** The log becomes this snapshot and nothing behind it. */
+    /** Replaces the whole log with a snapshot. */
     void restore(Snapshot snapshot) {
         logger.info(
                 "log [%s] starts to restore snapshot [index: %d, term: %d]",
@@ -277,13 +288,19 @@ public final class RaftLogView {
         unstable.restore(snapshot);
     }
 
-    /** Entries from {@code low} to the end, up to so many encoded bytes but at least one. */
+    /**
+     * Returns the entries from {@code low} to the end, limited to {@code maxBytes} of encoded size
+     * but at least one.
+     */
     List<Entry> entries(long low, long maxBytes) throws LogStorage.CompactedException {
         long last = lastIndex();
         return low > last ? List.of() : slice(low, last + 1, maxBytes);
     }
 
-    /** Entries [low, high), up to so many encoded bytes but at least one. */
+    /**
+     * Returns the entries {@code [low, high)}, limited to {@code maxBytes} of encoded size but at
+     * least one.
+     */
     List<Entry> slice(long low, long high, long maxBytes) throws LogStorage.CompactedException {
         if (low > high || high > lastIndex() + 1) {
             throw new IllegalStateException(
@@ -300,7 +317,7 @@ public final class RaftLogView {
         long bytes = Entry.encodedBytes(stable);
         if (bytes >= maxBytes) return stable;
         var unstableEntries = Entry.limit(unstable.slice(stableEnd, high), maxBytes - bytes);
-        // Here an entry that is too large alone does not come along.
+        // The result already has an entry, so omit one that exceeds the limit.
         if (unstableEntries.size() == 1
                 && bytes + unstableEntries.getFirst().encodedBytes() > maxBytes) return stable;
         var all = new ArrayList<Entry>(stable.size() + unstableEntries.size());
@@ -315,7 +332,8 @@ public final class RaftLogView {
             var entries = storage.entries(low, high, maxBytes);
             if (entries.isEmpty() || entries.getFirst().index() != low) {
                 throw new IllegalStateException(
-                        "storage returned %d entries for [%d,%d), not from %d on"
+                        "storage returned %d entries for [%d,%d) that do not start at %d"
+                                .formatted(entries.size(), low, high, low)
                                 .formatted(entries.size(), low, high, low));
             }
             return entries;

@@ -1,11 +1,12 @@
 package io.quorate.engine.raft;
 
 /**
- * Where the algorithm says what it does. Calls come from the thread that drives the {@link
- * RawNode}, are cheap and must not block. Nothing is said per entry or per message that goes well.
+ * Receives Raft's log messages. Called by the thread that drives the {@link RawNode};
+ * implementations must be fast and must not block. Nothing is logged per entry or message in normal
+ * operation.
  */
 public interface RaftLogger {
-    /** Says nothing, at no cost. */
+    /** Discards all messages. */
     RaftLogger NONE =
             new RaftLogger() {
                 @Override
@@ -19,12 +20,12 @@ public interface RaftLogger {
 
     void log(Level level, String message);
 
-    /** Whether lines of this weight are wanted; if not, their text is not even made. */
+    /** Returns whether a level is enabled. Messages of other levels are not formatted. */
     default boolean isEnabled(Level level) {
         return true;
     }
 
-    /** Weight of a line. */
+    /** The severity of a message. */
     enum Level {
         DEBUG,
         INFO,

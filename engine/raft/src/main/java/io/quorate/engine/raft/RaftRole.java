@@ -1,6 +1,6 @@
 package io.quorate.engine.raft;
 
-/** The role of a member. */
+/** The Raft role of a member. */
 public enum RaftRole {
     FOLLOWER,
     PRE_CANDIDATE,

@@ -6,15 +6,16 @@ import io.quorate.engine.raft.protocol.HardState;
 import java.util.Map;
 
 /**
- * A picture of a member.
+ * An immutable snapshot of a member's Raft state.
  *
- * @param id the member
- * @param hardState its hard state
- * @param softState its soft state
- * @param applied last index handed out for apply and reported done
- * @param conf membership
- * @param progress on a leader, each member's replication progress, ascending by id; else empty
- * @param leadTransferee target of a running leader transfer, 0 for none
+ * @param id the member ID
+ * @param hardState the hard state
+ * @param softState the soft state
+ * @param applied the last index reported as applied
+ * @param conf the configuration
+ * @param progress on the leader, the replication progress of each member, sorted by ID; otherwise
+ *     empty
+ * @param leadTransferee the target of the leadership transfer in progress, or 0
  */
 public record RaftStatus(
         long id,
@@ -25,17 +26,17 @@ public record RaftStatus(
         Map<Long, ProgressStatus> progress,
         long leadTransferee) {
     /**
-     * Replication progress of one member as seen by the leader.
+     * The replication progress of one member, as seen by the leader.
      *
-     * @param match index up to which its log equals the leader's
-     * @param next index of the next entry to send
+     * @param match the highest index known to match the leader's log
+     * @param next the index of the next entry to send
      * @param state StateProbe, StateReplicate or StateSnapshot
-     * @param recentActive whether it was heard of in this check-quorum round
-     * @param learner whether it does not vote
-     * @param paused whether nothing is sent to it for now
-     * @param pendingSnapshot index of the snapshot on its way, 0 for none
-     * @param inflight append messages on their way
-     * @param inflightFull whether no more may be on their way
+     * @param recentActive whether the member has responded in the current check-quorum period
+     * @param learner whether the member is a learner
+     * @param paused whether replication to the member is paused
+     * @param pendingSnapshot the index of the snapshot in flight, or 0
+     * @param inflight the number of append messages in flight
+     * @param inflightFull whether the in-flight window is full
      */
     public record ProgressStatus(
             long match,

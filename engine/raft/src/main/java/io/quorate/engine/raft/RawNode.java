@@ -12,6 +12,8 @@ import io.quorate.engine.raft.protocol.MessageFactory;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.raft.protocol.Snapshot;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,46 +21,49 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One member of a Raft group, as a pure state machine: ticks, messages and proposals go in, {@link
- * #ready} tells what to do. It does no I/O, reads no clock and starts no thread. One thread at a
- * time may use it.
+ * One member of a Raft group, as a deterministic state machine. It takes ticks, messages and
+ * proposals, and {@link #ready} returns the resulting work. It performs no I/O, reads no clock and
+ * starts no thread. Not thread-safe.
  *
  * <p>There are two ways to drive it:
  *
  * <ul>
- *   <li><b>Synchronous.</b> While {@link #hasReady}: take a {@link Ready}; put its hard state,
- *       entries and snapshot on stable storage; then send its messages and apply its committed
- *       entries; then call {@link #advance}.
- *   <li><b>Asynchronous storage writes.</b> Take a {@link Ready} at any time; send its messages.
- *       The ones to {@link #APPEND_THREAD} and {@link #APPLY_THREAD} go to the storage of this
- *       member, each target in order and without loss; once the work of one is done (stable, for
- *       the first; applied, for the second) deliver its responses: to {@link #step} here when
- *       {@code to} is this member, else over the network. VOTE messages go with the responses of
- *       the STORAGE_APPEND beside them: a candidate that is elected, crashes and comes back without
- *       its term could be elected in it once more, with another log. A snapshot in a STORAGE_APPEND
- *       replaces log and state; its work is done when both are in place. It may overtake a
- *       STORAGE_APPLY that was handed out before it: the apply thread skips entries up to the index
- *       of the snapshot, and answers all the same.
+ *   <li><b>Synchronous.</b> While {@link #hasReady} is true: take a {@link Ready}; persist its hard
+ *       state, entries and snapshot; send its messages and apply its committed entries; then call
+ *       {@link #advance}.
+ *   <li><b>Asynchronous storage writes.</b> Take a {@link Ready} at any time and send its messages.
+ *       Those addressed to {@link #APPEND_THREAD} and {@link #APPLY_THREAD} must reach the local
+ *       storage reliably and in order per target. When such a message has been persisted or
+ *       applied, deliver its responses: to {@link #step} if they are addressed to this member, and
+ *       otherwise over the network.
  * </ul>
+ *
+ * <p>With asynchronous writes, send VOTE messages only with the responses of the STORAGE_APPEND in
+ * the same {@code Ready}. Otherwise a candidate that wins, crashes and loses its term could be
+ * elected again in that term with a different log.
+ *
+ * <p>A snapshot in a STORAGE_APPEND replaces both the log and the state, and is done when both are
+ * replaced. It may overtake an earlier STORAGE_APPLY; the apply thread then skips the entries up to
+ * the snapshot index, but still responds.
  */
 public final class RawNode {
-    /** Target of STORAGE_APPEND messages: the writer of this member's log. */
+    /** The target of STORAGE_APPEND messages: the local log writer. */
     public static final long APPEND_THREAD = -1L;
 
-    /** Target of STORAGE_APPLY messages: the thread that applies entries to this member's state. */
+    /** The target of STORAGE_APPLY messages: the local state machine. */
     public static final long APPLY_THREAD = -2L;
 
     public final Raft raft;
     private final boolean async;
     private SoftState lastSoftState;
     private HardState lastHardState;
-    // Without asynchronous storage writes: what the storage of this member would answer.
+    // With synchronous writes: the storage responses to step in advance().
     private final List<Message> stepsOnAdvance = new ArrayList<>();
 
     /**
-     * Starts from what {@code config.storage()} holds, as a follower.
+     * Creates a follower from the content of {@code config.storage()}.
      *
-     * @throws IllegalStateException when log, hard state and membership do not belong together
+     * @throws IllegalStateException if the log, hard state and configuration are inconsistent
      */
     public RawNode(RaftConfig config) {
         raft = new Raft(config);
@@ -67,23 +72,25 @@ public final class RawNode {
         lastHardState = raft.hardState();
     }
 
-    /** Whether a message to (or from) this id stays within the member. */
+    /** Returns whether an ID denotes a local storage thread instead of a member. */
     public static boolean isLocalTarget(long id) {
         return id == APPEND_THREAD || id == APPLY_THREAD;
     }
 
     /**
-     * Begins a new group: appends one committed membership change (type CONF_CHANGE, term 1) for
-     * each first member and makes them all, so that an election can follow at once. The changes
-     * also come out for apply, as in any other member.
+     * Bootstraps a new group. For each initial member it appends a committed CONF_CHANGE entry in
+     * term 1 and applies it, so that an election can follow immediately. The entries are also
+     * returned for apply as usual.
      *
-     * @param peers the same on each first member, in the same order
-     * @throws IllegalStateException when the log is not empty
+     * @param peers the initial members, identical and in the same order on each of them
+     * @throws IllegalStateException if the log is not empty
      */
     public void bootstrap(List<BootstrapPeer> peers) {
-        if (peers.isEmpty()) throw new IllegalArgumentException("a group needs a first member");
+        if (peers.isEmpty()) {
+            throw new IllegalArgumentException("a group needs at least one initial member");
+        }
         if (raft.log.lastIndex() != 0) {
-            throw new IllegalStateException("a group can only begin with an empty log");
+            throw new IllegalStateException("cannot bootstrap a non-empty log");
         }
         raft.becomeFollower(1, Raft.NONE);
         lastHardState = HardState.EMPTY;
@@ -100,12 +107,12 @@ public final class RawNode {
         changes.forEach(raft::applyConfChange);
     }
 
-    /** One tick of the logical clock. */
+    /** Advances the logical clock by one tick. */
     public void tick() {
         raft.tick();
     }
 
-    /** Starts an election now. */
+    /** Starts an election immediately. */
     public void campaign() {
         stepLocal(MessageFactory.plain(MessageType.HUP, Raft.NONE, raft.id, 0));
     }
@@ -113,22 +120,25 @@ public final class RawNode {
     /**
      * Proposes an entry.
      *
-     * @throws ProposalDroppedException when there is no leader, or too much is uncommitted
+     * @throws ProposalDroppedException if there is no leader or too many bytes are uncommitted
      */
     public void propose(byte[] data) throws ProposalDroppedException {
         propose(EntryType.NORMAL, data);
     }
 
     /**
-     * Proposes entries that follow each other; their terms and indexes do not count.
+     * Proposes consecutive entries. Their terms and indexes are ignored.
      *
-     * @throws ProposalDroppedException as {@link #propose(byte[])}, for all of them
+     * @throws ProposalDroppedException as for {@link #propose(byte[])}; all entries are dropped
      */
     public void propose(List<Entry> entries) throws ProposalDroppedException {
         raft.step(MessageFactory.propose(Raft.NONE, raft.id, entries));
     }
 
-    /** Proposes a membership change; ignored (as an empty entry) while another one is pending. */
+    /**
+     * Proposes a configuration change. It is replaced with an empty entry if another change is
+     * pending.
+     */
     public void proposeConfChange(ConfChange change) throws ProposalDroppedException {
         propose(change.encoding(), ConfChangeCodec.encode(change));
     }
@@ -138,23 +148,23 @@ public final class RawNode {
     }
 
     /**
-     * Applies a committed membership change and returns the membership that results. To be called
-     * for each one that comes out for apply; for one that the caller refuses, with {@link
-     * ConfChange#asNoOp}.
+     * Applies a committed configuration change and returns the new configuration. Must be called
+     * for each change that is returned for apply. If the application rejects the change, pass
+     * {@link ConfChange#asNoOp}.
      *
-     * @throws IllegalArgumentException when the change does not fit the membership
+     * @throws IllegalArgumentException if the change is invalid in the current configuration
      */
     public ConfState applyConfChange(ConfChange change) {
         return raft.applyConfChange(change);
     }
 
     /**
-     * Takes a message from another member or from this member's storage. Dropped, with a trace
-     * line, are messages of local types that do not come from this member's storage, and answers of
-     * strangers, such as a removed member's last ones. A message from the network must have passed
-     * {@link PeerMessageValidator#validate}.
+     * Processes a message from a peer or from the local storage. Messages from the network must
+     * have passed {@link PeerMessageValidator#validate}. Local message types from the network, and
+     * responses from unknown members, are logged and dropped.
      *
-     * @throws ProposalDroppedException only for proposals, see {@link #propose(byte[])}
+     * @throws ProposalDroppedException if the message is a proposal that is dropped; see {@link
+     *     #propose(byte[])}
      */
     public void step(Message message) throws ProposalDroppedException {
         var type = message.type();
@@ -185,38 +195,39 @@ public final class RawNode {
     }
 
     /**
-     * Asks for a read index; the answer comes in {@link Ready#readStates()} with this context.
-     * There may be none, when no leader is known or it changes: ask again after a time-out.
+     * Requests a read index. The result appears in {@link Ready#readStates()} with the same
+     * context. The request is dropped if there is no leader or the leader changes, so the caller
+     * must retry after a timeout.
      */
     public void readIndex(byte[] context) {
         var entries = List.of(new Entry(0, 0, EntryType.NORMAL, context));
         stepLocal(MessageFactory.readIndex(Raft.NONE, Raft.NONE, 0, entries));
     }
 
-    /** Asks the leader to hand over to {@code transferee}. */
+    /** Requests a leadership transfer to {@code transferee}. */
     public void transferLeader(long transferee) {
         stepLocal(MessageFactory.plain(MessageType.TRANSFER_LEADER, Raft.NONE, transferee, 0));
     }
 
     /**
-     * Makes a follower be without a leader in this term, so that it grants votes at once although
-     * it heard from the leader a moment ago. Does nothing on a leader, nor with lease-based reads.
+     * Makes a follower forget its leader, so that it grants votes without waiting for the leader
+     * lease to expire. Has no effect on the leader or with lease-based reads.
      */
     public void forgetLeader() {
         stepLocal(MessageFactory.plain(MessageType.FORGET_LEADER, Raft.NONE, Raft.NONE, 0));
     }
 
-    /** Says that a message to this member could not be delivered. */
+    /** Reports that a message to a member could not be delivered. */
     public void reportUnreachable(long id) {
         stepLocal(MessageFactory.plain(MessageType.UNREACHABLE, Raft.NONE, id, 0));
     }
 
-    /** Says how a snapshot sent to this member ended. */
+    /** Reports whether a snapshot reached a member. */
     public void reportSnapshot(long id, boolean received) {
         stepLocal(MessageFactory.snapshotStatus(id, !received));
     }
 
-    /** Whether {@link #ready} has anything to tell. */
+    /** Returns whether {@link #ready} has work to return. */
     public boolean hasReady() {
         return !raft.messages.isEmpty()
                 || !raft.messagesAfterAppend.isEmpty()
@@ -228,10 +239,13 @@ public final class RawNode {
                 || changedHardState() != null;
     }
 
-    /** The work to do. Without asynchronous storage writes it is followed by {@link #advance}. */
+    /**
+     * Returns the pending work. With synchronous storage writes, the caller must then call {@link
+     * #advance}.
+     */
     public Ready ready() {
         if (!stepsOnAdvance.isEmpty()) {
-            throw new IllegalStateException("ready() again before advance()");
+            throw new IllegalStateException("ready() called again before advance()");
         }
         var log = raft.log;
         var softState = changedSoftState();
@@ -292,16 +306,17 @@ public final class RawNode {
 
     private void addStorageMessages(
             List<Message> messages,
-            HardState hardState,
+            @Nullable HardState hardState,
             List<Entry> entries,
-            Snapshot snapshot,
+            @Nullable Snapshot snapshot,
             List<Entry> committed) {
         var responses = raft.messagesAfterAppend;
         boolean hasWrites = !entries.isEmpty() || hardState != null || snapshot != null;
-        // Answers alone go the same way: what they promise may be in a write still under way.
+        // Responses need a STORAGE_APPEND even without new data, because they may depend on a write
+        // in flight.
         if (hasWrites || !responses.isEmpty()) {
-            // Own acknowledgements come before the word that entries are stable; they look up
-            // terms, which is cheaper while the entries are still here.
+            // The member's own acknowledgements come first. They look up terms, which is cheaper
+            // while the entries are still unstable.
             if (needsStorageAppendResponse(snapshot)) {
                 responses.add(storageAppendResponse(snapshot));
             }
@@ -320,8 +335,8 @@ public final class RawNode {
     }
 
     /**
-     * The answers to other members leave with the messages, which follow the writes; what this
-     * member answers itself waits for advance().
+     * Adds the responses for peers to the messages, which are sent after the write, and keeps those
+     * for this member until {@link #advance}.
      */
     private void routeResponses(List<Message> messages, Snapshot snapshot, List<Entry> committed) {
         for (var response : raft.messagesAfterAppend) {
@@ -336,22 +351,29 @@ public final class RawNode {
         }
     }
 
-    /** A list that is handed out is given up here; an empty one stays and must not be shown. */
+    /**
+     * Wraps a list whose ownership passes to the caller. An empty list is reused here, so it must
+     * not escape.
+     */
     private static <T> List<T> unmodifiable(List<T> list) {
         return list.isEmpty() ? List.of() : Collections.unmodifiableList(list);
     }
 
-    private boolean needsStorageAppendResponse(Snapshot snapshot) {
+    private boolean needsStorageAppendResponse(@Nullable Snapshot snapshot) {
         return raft.log.unstable().size() > 0 || snapshot != null;
     }
 
     /**
-     * Vouches for everything unstable, not only for what this Ready adds, and only within this
-     * term. The term: while a write is under way, a later leader may replace its entries and a
-     * third one bring them back; the first write's end then must not count for them, for the second
-     * write is still to come. Everything: when such an end was ignored, nothing else would ever
-     * tell that the entries are stable, but each new term brings a write of the hard state, and its
-     * end tells.
+     * Returns the response that marks all currently unstable entries as stable. It is valid only in
+     * the current term.
+     *
+     * <p>The term prevents an ABA problem: while a write is in flight, a second leader may replace
+     * its entries and a third restore them, and the first write's completion must not count for the
+     * pending third write.
+     *
+     * <p>The response covers all unstable entries, not only those of this Ready, because a response
+     * that was ignored for its term is never repeated. Each new term writes the hard state, and
+     * that write's response takes its place.
      */
     private Message storageAppendResponse(Snapshot snapshot) {
         var last = raft.log.unstable().size() > 0 ? raft.log.lastEntryId() : new EntryId(0, 0);
@@ -359,26 +381,26 @@ public final class RawNode {
     }
 
     /**
-     * Says that the work of the last {@link Ready} is done: hard state, entries and snapshot are on
-     * stable storage, committed entries are applied.
+     * Reports that the last {@link Ready} has been handled: its hard state, entries and snapshot
+     * are stable, and its committed entries are applied.
      *
-     * @throws IllegalStateException with asynchronous storage writes
+     * @throws IllegalStateException if asynchronous storage writes are enabled
      */
     public void advance(Ready ready) {
         if (async) {
-            throw new IllegalStateException("advance() does not go with asyncStorageWrites");
+            throw new IllegalStateException("advance() must not be called with asyncStorageWrites");
         }
         var steps = List.copyOf(stepsOnAdvance);
         stepsOnAdvance.clear();
         steps.forEach(this::stepLocal);
     }
 
-    /** Whether this member leads, and in this term. */
+    /** Returns whether this member is the leader of the given term. */
     public boolean isLeaderOf(long term) {
         return raft.roleHandler instanceof Leader && raft.hardState().term() == term;
     }
 
-    /** A picture of this member. */
+    /** Returns the current status. */
     public RaftStatus status() {
         boolean isLeader = raft.roleHandler instanceof Leader;
         return new RaftStatus(

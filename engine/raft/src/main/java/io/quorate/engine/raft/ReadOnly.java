@@ -13,13 +13,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads that wait for proof that their leader still led after they arrived (dissertation §6.4).
+ * Tracks the reads that are waiting for the leader to confirm its leadership (dissertation §6.4).
  *
- * <p>Reads queue in the order of arrival and are numbered from 1 for as long as this member leads
- * in this term. A heartbeat carries the number of the newest read; a member that answers it
- * confirms that read and all before it. So an answer to an older round never confirms a read that
- * came after the round, whatever contexts the callers use, and one round confirms every read that
- * waits.
+ * <p>Reads are numbered from 1 in arrival order within a term. A heartbeat carries the number of
+ * the latest read, and a response to it acknowledges that read and all earlier ones. A response to
+ * an older heartbeat therefore never confirms a later read, whatever contexts the callers use, and
+ * one round confirms all pending reads.
  */
 final class ReadOnly {
     private static final VarHandle LONG =
@@ -27,10 +26,10 @@ final class ReadOnly {
     static final byte[] NO_CONTEXT = new byte[0];
 
     /**
-     * A read that waits.
+     * A pending read.
      *
      * @param request the READ_INDEX message
-     * @param index commit index when it arrived
+     * @param index the commit index when it arrived
      */
     record PendingRead(Message request, long index) {}
 
@@ -42,7 +41,10 @@ final class ReadOnly {
         pending.add(new PendingRead(request, commitIndex));
     }
 
-    /** What the next heartbeat carries: the number of the newest read, or nothing. */
+    /**
+     * Returns the context for the next heartbeat: the number of the latest read, or empty if none
+     * is pending.
+     */
     byte[] heartbeatContext() {
         if (pending.isEmpty()) return NO_CONTEXT;
         var context = new byte[Long.BYTES];
@@ -50,15 +52,15 @@ final class ReadOnly {
         return context;
     }
 
-    /** Notes that a member answered a heartbeat that carried this context. */
+    /** Records a member's response to a heartbeat with the given context. */
     void acknowledge(long member, byte[] round) {
         if (round.length != Long.BYTES) return;
-        // No more can be confirmed than was asked.
+        // A response cannot acknowledge reads that were never requested.
         long number = Math.min((long) LONG.get(round, 0), confirmed + pending.size());
         acknowledged.merge(member, number, Math::max);
     }
 
-    /** Takes out the reads that a majority of these voters has confirmed. */
+    /** Removes and returns the reads that a quorum of the voters has acknowledged. */
     List<PendingRead> takeConfirmed(JointConfig voters) {
         if (pending.isEmpty()) return List.of();
         long upTo = voters.committedIndex(voter -> acknowledged.getOrDefault(voter, 0L));

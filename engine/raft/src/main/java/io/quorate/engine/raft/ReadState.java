@@ -1,10 +1,10 @@
 package io.quorate.engine.raft;
 
 /**
- * The answer to a read-index request: once the state has applied {@code index}, reads of this
- * request are linearizable (Raft dissertation §6.4).
+ * The result of a ReadIndex request. Once {@code index} is applied, a local read is linearizable
+ * (Raft dissertation §6.4).
  *
- * @param index commit index to wait for
- * @param context the request's context, unchanged
+ * @param index the commit index to wait for
+ * @param context the context of the request
  */
 public record ReadState(long index, byte[] context) {}

@@ -8,19 +8,21 @@ import io.quorate.engine.raft.protocol.Snapshot;
 import java.util.List;
 
 /**
- * What the caller must do next. With asynchronous storage writes the work for the log and for the
- * state stands in {@code messages} as STORAGE_APPEND and STORAGE_APPLY; each carries the responses
- * to step once its work is done, and {@link RawNode#advance} is not called.
+ * The work that the caller of {@link RawNode#ready} must carry out.
  *
- * @param softState new soft state, or null when unchanged
- * @param hardState new hard state, or null when unchanged
- * @param readStates read-index requests that were confirmed
- * @param entries entries to put on stable storage before {@code messages} are sent
- * @param snapshot snapshot to put on stable storage, or null
- * @param committedEntries entries to apply, all of them stable here already (unless {@link
- *     RaftConfig#applyUnstableEntries()} lets some be in {@code entries} too)
- * @param messages messages to send
- * @param mustSync whether hard state and entries must be forced to disk
+ * <p>With asynchronous storage writes, storage work is in {@code messages} as STORAGE_APPEND and
+ * STORAGE_APPLY, each with the responses to deliver when it is done, and {@link RawNode#advance} is
+ * not called.
+ *
+ * @param softState the new soft state, or null if unchanged
+ * @param hardState the new hard state, or null if unchanged
+ * @param readStates the confirmed ReadIndex requests
+ * @param entries the entries to persist before {@code messages} are sent
+ * @param snapshot the snapshot to persist, or null
+ * @param committedEntries the entries to apply. They are already stable locally, unless {@link
+ *     RaftConfig#applyUnstableEntries()} allows them to overlap {@code entries}
+ * @param messages the messages to send
+ * @param mustSync whether the hard state and entries must be synced to disk
  */
 public record Ready(
         SoftState softState,

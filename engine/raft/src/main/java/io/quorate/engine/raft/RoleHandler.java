@@ -2,16 +2,13 @@ package io.quorate.engine.raft;
 
 import io.quorate.engine.raft.protocol.Message;
 
-/** What a member does in one role. A new one is made for each stay in a role. */
+/** The behaviour of one role. A new instance is created at each role transition. */
 sealed interface RoleHandler permits Follower, Candidate, Leader {
     RaftRole role();
 
-    /** One tick of the logical clock. */
+    /** Advances the logical clock by one tick. */
     void tick();
 
-    /**
-     * Takes a message of this member's term (or without a term) that is not handled alike in all
-     * roles.
-     */
+    /** Processes a role-specific message that has the current term or no term. */
     void step(Message message) throws ProposalDroppedException;
 }

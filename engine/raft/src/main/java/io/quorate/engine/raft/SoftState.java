@@ -1,9 +1,9 @@
 package io.quorate.engine.raft;
 
 /**
- * State that is useful to know but not kept.
+ * Volatile state that is not persisted.
  *
- * @param leader member id of the leader, 0 when there is none
- * @param role this member's role
+ * @param leader the ID of the leader, or 0 if none is known
+ * @param role the role of this member
  */
 public record SoftState(long leader, RaftRole role) {}

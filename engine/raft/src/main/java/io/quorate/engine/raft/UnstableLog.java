@@ -4,23 +4,24 @@ import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.Snapshot;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.RandomAccess;
 
 /**
- * The tail of the log, and perhaps a snapshot, that are not known to be on stable storage.
+ * The log entries, and possibly a snapshot, that are not yet known to be on stable storage.
  *
  * <pre>
- *      stable storage        handed out, being written      not handed out
+ *      stable storage          write in progress          not yet in a Ready
  * ... ---------------- | ------------------------------ | -------------- last
  *                      offset                           offsetInProgress
  * </pre>
  *
- * Storage may hold other entries at and after {@code offset}; the ones here replace them. Entries
- * are handed out as views that stay as they are: the array behind them is only ever appended to,
- * and a truncation starts a new one.
+ * These entries supersede any that the storage has from {@code offset} onward. Returned lists are
+ * stable views: the backing array is append-only, and a truncation allocates a new one.
  */
 public final class UnstableLog {
     private final FormattingLogger logger;
@@ -30,7 +31,7 @@ public final class UnstableLog {
     private int end;
     private long offset;
     private long offsetInProgress;
-    private Snapshot snapshot;
+    private @Nullable Snapshot snapshot;
     private boolean snapshotInProgress;
 
     UnstableLog(long offset, FormattingLogger logger) {
@@ -39,7 +40,7 @@ public final class UnstableLog {
         this.logger = logger;
     }
 
-    /** Index of the first entry here, or of the one to come. */
+    /** Returns the index of the first unstable entry, or of the next entry if there is none. */
     long offset() {
         return offset;
     }
@@ -52,17 +53,17 @@ public final class UnstableLog {
         return end - start;
     }
 
-    /** The snapshot, written or not, or null. */
+    /** Returns the unstable snapshot, whether or not its write has started, or null. */
     public Snapshot snapshot() {
         return snapshot;
     }
 
-    /** The snapshot that is yet to be handed out, or null. */
+    /** Returns the snapshot if its write has not started, or null. */
     Snapshot nextSnapshot() {
         return snapshotInProgress ? null : snapshot;
     }
 
-    /** Whether the last entry or the snapshot tells where the log ends; else storage does. */
+    /** Returns whether an unstable entry or snapshot determines the last index of the log. */
     boolean hasLastIndex() {
         return size() > 0 || snapshot != null;
     }
@@ -71,7 +72,7 @@ public final class UnstableLog {
         return size() > 0 ? offset + size() - 1 : snapshot.index();
     }
 
-    /** Term of the entry or snapshot at this index, or -1 when it is not here. */
+    /** Returns the term of the unstable entry or snapshot at an index, or -1. */
     long term(long index) {
         if (index >= offset && index < offset + size()) {
             return array[start + (int) (index - offset)].term();
@@ -83,12 +84,12 @@ public final class UnstableLog {
         return offset + size() > offsetInProgress;
     }
 
-    /** The entries that are yet to be handed out. */
+    /** Returns the entries whose write has not started. */
     List<Entry> nextEntries() {
         return hasNextEntries() ? slice(offsetInProgress, offset + size()) : List.of();
     }
 
-    /** Entries [low, high), all of them here. */
+    /** Returns the entries {@code [low, high)}, which must all be unstable. */
     List<Entry> slice(long low, long high) {
         if (low > high || low < offset || high > offset + size()) {
             throw new IllegalStateException(
@@ -99,20 +100,21 @@ public final class UnstableLog {
         return new View(array, from, (int) (high - low));
     }
 
-    /** Everything here was handed out to be written. */
+    /** Marks all entries and the snapshot as being written. */
     void acceptInProgress() {
         offsetInProgress = offset + size();
         if (snapshot != null) snapshotInProgress = true;
     }
 
     /**
-     * Entries up to this one are on stable storage, and no write that is under way will touch them.
+     * Removes the entries up to the given one. They must be stable, and no write in flight may
+     * overwrite them.
      */
     void stableTo(EntryId id) {
         long index = id.index();
         long unstableTerm = term(index);
         if (unstableTerm < 0) {
-            // This is usual: writes that overlap vouch for the same entries.
+            // This is normal: overlapping writes report the same entries.
             logger.debug("entry at index %d missing from unstable log; ignoring", index);
             return;
         }
@@ -121,7 +123,7 @@ public final class UnstableLog {
             return;
         }
         if (unstableTerm != id.term()) {
-            // The entry was replaced while its write was under way.
+            // The entry was replaced while its write was in flight.
             logger.info(
                     "entry at (index,term)=(%d,%d) mismatched with "
                             + "entry at (%d,%d) in unstable log; ignoring",
@@ -131,7 +133,7 @@ public final class UnstableLog {
         start += (int) (index + 1 - offset);
         offset = index + 1;
         offsetInProgress = Math.max(offsetInProgress, offset);
-        // The array may pin much memory; what was handed out keeps it alive if need be.
+        // Release the array, which may be large. Views that were returned keep their own reference.
         if (size() == 0) clear();
     }
 
@@ -142,7 +144,7 @@ public final class UnstableLog {
         }
     }
 
-    /** The log now starts with this snapshot. */
+    /** Replaces all entries with a snapshot. */
     void restore(Snapshot newSnapshot) {
         clear();
         offset = newSnapshot.index() + 1;
@@ -151,7 +153,7 @@ public final class UnstableLog {
         snapshotInProgress = false;
     }
 
-    /** Appends entries without gaps, and drops what stood from the first of them on. */
+    /** Appends consecutive entries, discarding existing ones from the first new index onward. */
     void truncateAndAppend(List<Entry> entries) {
         long from = entries.getFirst().index();
         if (from == offset + size()) {
@@ -168,7 +170,7 @@ public final class UnstableLog {
             array = Arrays.copyOfRange(array, start, start + keep + entries.size());
             start = 0;
             end = keep;
-            // What of the kept entries is being written stays so; the rest is new.
+            // Only the retained entries can still be in progress.
             offsetInProgress = Math.min(offsetInProgress, from);
             append(entries);
         }
@@ -193,7 +195,7 @@ public final class UnstableLog {
         end = 0;
     }
 
-    /** A window on an array whose slots in it do not change any more. */
+    /** A view of an array range that is never modified. */
     private static final class View extends AbstractList<Entry> implements RandomAccess {
         private final Entry[] array;
         private final int from;

@@ -10,11 +10,11 @@ import io.quorate.engine.raft.protocol.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A stable log in memory, which outlives the nodes that use it. */
+/** In-memory stable storage that survives restarts of a node. */
 public final class MemoryLogStorage implements LogStorage {
     private HardState hardState = HardState.EMPTY;
     private Snapshot snapshot = Snapshot.NONE;
-    // The entry before the first one held; entries.get(i) has index before.index + 1 + i.
+    // The entry preceding the first stored one; entries.get(i) has the index base.index() + 1 + i.
     private EntryId base = new EntryId(0, 0);
     private final List<Entry> entries = new ArrayList<>();
     private boolean snapshotPending;
@@ -70,12 +70,12 @@ public final class MemoryLogStorage implements LogStorage {
         hardState = newHardState;
     }
 
-    /** Appends entries, dropping what stands from the first of them on. */
+    /** Appends entries, truncating the log at the first of them. */
     void append(List<Entry> newEntries) {
         for (var entry : newEntries) {
             if (entry.index() <= base.index()) continue;
             if (entry.index() > lastIndex() + 1) {
-                throw new IllegalStateException("a gap before entry " + entry.index());
+                throw new IllegalStateException("gap before entry " + entry.index());
             }
             int position = (int) (entry.index() - base.index() - 1);
             while (entries.size() > position) entries.removeLast();
@@ -83,17 +83,17 @@ public final class MemoryLogStorage implements LogStorage {
         }
     }
 
-    /** The log becomes this snapshot. */
+    /** Replaces the log with a snapshot. */
     public void applySnapshot(Snapshot newSnapshot) {
         if (!snapshot.isEmpty() && newSnapshot.index() <= snapshot.index()) {
-            throw new IllegalStateException("snapshot is older than the one here");
+            throw new IllegalStateException("the snapshot is out of date");
         }
         snapshot = newSnapshot;
         base = new EntryId(newSnapshot.term(), newSnapshot.index());
         entries.clear();
     }
 
-    /** Notes a snapshot of this member's own state; the log stays. */
+    /** Records a snapshot of the local state without compacting the log. */
     void createSnapshot(long index, ConfState conf, byte[] data) {
         try {
             snapshot = new Snapshot(index, term(index), conf, data);
@@ -102,7 +102,7 @@ public final class MemoryLogStorage implements LogStorage {
         }
     }
 
-    /** Drops entries up to this index. */
+    /** Discards the entries up to and including an index. */
     void compact(long index) {
         try {
             long term = term(index);
@@ -113,7 +113,7 @@ public final class MemoryLogStorage implements LogStorage {
         }
     }
 
-    /** Stores what a STORAGE_APPEND message carries. */
+    /** Persists the content of a STORAGE_APPEND message. */
     public void store(Message append) {
         var stored = new HardState(append.term(), append.vote(), append.commit());
         if (!stored.isEmpty()) hardState = stored;

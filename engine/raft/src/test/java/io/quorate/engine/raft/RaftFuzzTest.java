@@ -86,7 +86,7 @@ class RaftFuzzTest {
     }
 
     private static void step(TestGroup.Member member, Message message) {
-        // The one deliberate stop: the leader reports that this member lost acknowledged entries.
+        // Raft deliberately throws if a heartbeat shows that this member lost acknowledged entries.
         boolean logLost = message.commit() > member.node.raft.log.lastIndex();
         if (message.type() == MessageType.HEARTBEAT && logLost) return;
         try {

@@ -28,18 +28,18 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * A group, its network and its disks, moved by one random event at a time, with a judge that knows
- * everything.
+ * A Raft group with a simulated network and disks, driven by one random event at a time and
+ * observed by a global invariant checker.
  */
 final class RandomGroup {
     private static final int MEMBERS = 6;
 
-    /** What every run of the group has agreed on so far; each method checks one more fact. */
+    /** Records the global history of the group and checks the safety properties against it. */
     private static final class InvariantChecker {
         private final Map<Long, Long> leaders = new HashMap<>();
         private final Map<EntryId, String> entries = new HashMap<>();
         private final NavigableMap<Long, String> applied = new TreeMap<>();
-        // By term of the leader that committed it: its highest committed entry.
+        // The highest entry committed by the leader of each term.
         private final NavigableMap<Long, EntryId> committed = new TreeMap<>();
         private long highestCommit;
 
@@ -48,21 +48,27 @@ final class RandomGroup {
             assertEquals(id, leaders.computeIfAbsent(term, t -> id), "leader of term " + term);
         }
 
-        /** Log matching: an entry is the same everywhere, and so is the one before it. */
+        /**
+         * Log matching: entries with the same index and term are identical and have the same
+         * predecessor.
+         */
         void checkLogMatching(Entry entry, long termBefore) {
             var content = contentOf(entry) + " after term " + termBefore;
             var first = entries.putIfAbsent(EntryId.of(entry), content);
             if (first != null) assertEquals(first, content, "entry " + EntryId.of(entry));
         }
 
-        /** State machine safety: everybody applies the same at an index, to the same members. */
+        /**
+         * State machine safety: all members apply the same entry, with the same configuration, at
+         * each index.
+         */
         void checkStateMachineSafety(Entry entry, ConfState conf) {
             var content = entry.term() + " " + contentOf(entry) + " " + conf;
             var first = applied.putIfAbsent(entry.index(), content);
             if (first != null) assertEquals(first, content, "applied at " + entry.index());
         }
 
-        /** Leader completeness: later leaders have what earlier ones committed. */
+        /** Leader completeness: a leader has all entries committed in earlier terms. */
         void checkLeaderCompleteness(RawNode node, long term) {
             for (var entry : committed.headMap(term).values()) {
                 long localTerm = node.raft.log.term(entry.index());
@@ -83,15 +89,16 @@ final class RandomGroup {
         }
     }
 
-    /** A member, its disk, and the part of its writes that is not on the disk yet. */
+    /** A member with its disk and its queued storage work. */
     private final class Member implements LogStorage {
         final long id;
         final MemoryLogStorage disk = new MemoryLogStorage();
         final ArrayDeque<Message> appends = new ArrayDeque<>();
         final ArrayDeque<Message> applies = new ArrayDeque<>();
-        // The state by applied index, back to the last compaction: what a crash may fall back to.
+        // The state at each applied index since the last compaction. A crash may revert to any of
+        // them.
         final NavigableMap<Long, ConfState> states = new TreeMap<>();
-        // What the disk holds of the hard state if the machine loses power now.
+        // The hard state that would survive a power failure.
         HardState synced = HardState.EMPTY;
         boolean async;
         RawNode node;
@@ -170,13 +177,13 @@ final class RandomGroup {
     private final List<Member> members = new ArrayList<>();
     private final List<Message> network = new ArrayList<>();
     private final ArrayDeque<String> history = new ArrayDeque<>();
-    // By context: the highest commit index anybody knew when the read was asked.
+    // For each read context, the highest commit index on any member when the read was requested.
     private final Map<Long, Long> reads = new HashMap<>();
     private long nextRead;
     private long nextProposal;
     private IdSet partitioned = IdSet.EMPTY;
     final java.util.Map<String, Integer> counts = new java.util.TreeMap<>();
-    // Whether what cannot pass a cut arrives late instead of never.
+    // Whether a partition delays messages instead of dropping them.
     private final boolean partitionsDelay;
     private int lossPercent;
     private final boolean checkQuorum;
@@ -222,12 +229,12 @@ final class RandomGroup {
                 RaftLogger.NONE);
     }
 
-    /** Indexes applied by anybody. */
+    /** Returns the number of indexes that any member has applied. */
     int applied() {
         return checker.applied.size();
     }
 
-    /** Indexes applied by the voter that is least far, once the world is healed. */
+    /** Returns the number of indexes that the slowest voter has applied, after {@link #heal}. */
     int lastAppliedByVoters() {
         var conf = leader().node.status().conf();
         long minApplied = Long.MAX_VALUE;
@@ -248,9 +255,9 @@ final class RandomGroup {
         if (history.size() > 60) history.poll();
     }
 
-    // ---------------------------------------------------------------- events
+    // ---- events
 
-    /** What can happen, and how often in an average world. */
+    /** The event types, with their average weights. */
     private enum Event {
         DELIVER(330),
         PROCESS_READY(230),
@@ -277,7 +284,8 @@ final class RandomGroup {
     }
 
     /**
-     * Each world has its own troubles: what is rare elsewhere may be common here, or never happen.
+     * Randomizes the weights, so that an event that is rare in one run is frequent or absent in
+     * another.
      */
     private int[] drawWeights() {
         var drawn = new int[Event.values().length];
@@ -298,7 +306,7 @@ final class RandomGroup {
         throw new AssertionError("weights do not add up");
     }
 
-    /** Something happens somewhere. */
+    /** Runs one random event on a random member. */
     void runEvent() {
         var member = members.get(random.nextInt(members.size()));
         switch (draw()) {
@@ -340,7 +348,7 @@ final class RandomGroup {
     }
 
     private void lose(Message message) {
-        // A transport knows when it could not send a snapshot.
+        // A transport reports a snapshot that it could not send.
         if (message.type() == MessageType.SNAP) reportSnapshot(message, false);
     }
 
@@ -370,7 +378,9 @@ final class RandomGroup {
         }
     }
 
-    /** Takes a Ready; without asynchronous writes its work is done at once, or cut by a crash. */
+    /**
+     * Takes a Ready. With synchronous writes, handles it immediately or crashes before the write.
+     */
     private void processReady(Member member) {
         if (!member.node.hasReady()) return;
         var ready = member.node.ready();
@@ -389,7 +399,7 @@ final class RandomGroup {
             return;
         }
         if (random.nextInt(200) == 0) {
-            // Power fails before the write; nothing was sent.
+            // The power fails before the write, so nothing was sent.
             restart(member);
             return;
         }
@@ -405,7 +415,7 @@ final class RandomGroup {
         if (append == null) return;
         record("store " + TranscriptFormatter.message(append));
         var hardState = new HardState(append.term(), append.vote(), append.commit());
-        // Without responses nobody relies on the write: it need not be forced.
+        // A write without responses need not be synced.
         write(
                 member,
                 hardState,
@@ -448,7 +458,7 @@ final class RandomGroup {
 
     private void applyEntries(Member member, List<Entry> entries) {
         for (var entry : entries) {
-            // A snapshot came in between.
+            // A snapshot has already covered this entry.
             if (entry.index() <= member.applied()) continue;
             assertEquals(member.applied() + 1, entry.index(), "next to apply at " + member.id);
             assertEquals(entry.term(), stableTerm(member, entry.index()), "applied but not stable");
@@ -483,7 +493,10 @@ final class RandomGroup {
         member.node.readIndex(ByteBuffer.allocate(8).putLong(0, nextRead).array());
     }
 
-    /** Linearizability: a read sees all that was committed when it was asked. */
+    /**
+     * Linearizability: a read index covers everything that was committed when the read was
+     * requested.
+     */
     private void checkReadIndex(ReadState state) {
         long commitAtRequest = reads.get(ByteBuffer.wrap(state.context()).getLong());
         assertTrue(
@@ -519,7 +532,7 @@ final class RandomGroup {
             var kind = ConfChange.Kind.values()[random.nextInt(4)];
             boolean removesVoter =
                     kind == ConfChange.Kind.REMOVE_NODE || kind == ConfChange.Kind.ADD_LEARNER_NODE;
-            // Some voters must stay, or the change could not be applied.
+            // Keep enough voters, or the change could not be applied.
             if (removesVoter && --voters < 2) continue;
             steps.add(new ConfChange.Step(kind, id));
         }
@@ -536,10 +549,13 @@ final class RandomGroup {
         member.states.headMap(upTo, false).clear();
     }
 
-    /** Power fails: queued writes are lost, the hard state falls back to what was forced. */
+    /**
+     * Simulates a power failure: queued writes are lost, and the hard state reverts to the last
+     * synced one.
+     */
     private void crash(Member member) {
         member.disk.setHardState(member.synced);
-        // The state falls back to some earlier point.
+        // The state reverts to an earlier applied index.
         int lostStates = random.nextInt(member.states.size());
         for (int i = 0; i < lostStates; i++) member.states.pollLastEntry();
         restart(member);
@@ -559,15 +575,15 @@ final class RandomGroup {
         for (int i = random.nextInt(3); i > 0; i--) {
             partitioned = partitioned.with(1 + random.nextInt(MEMBERS));
         }
-        record("cut off " + partitioned);
+        record("partition " + partitioned);
     }
 
-    // ---------------------------------------------------------------- checks
+    // ---- checks
 
     private void check(Member member) {
         var raft = member.node.raft;
         long commit = raft.log.committed();
-        assertTrue(commit >= member.lastCommit, "commit index fell at " + member.id);
+        assertTrue(commit >= member.lastCommit, "commit index decreased on member " + member.id);
         boolean isLeader = raft.role() == RaftRole.LEADER;
         if (isLeader) {
             checker.checkElectionSafety(member.id, raft.term);
@@ -580,16 +596,19 @@ final class RandomGroup {
         member.lastCommit = commit;
     }
 
-    // ---------------------------------------------------------------- the end
+    // ---- recovery
 
-    /** Nothing is lost any more; within bounded time the group must take and apply a proposal. */
+    /**
+     * Stops all faults. The group must then commit and apply a proposal within a bounded number of
+     * rounds.
+     */
     void heal() {
         partitioned = IdSet.EMPTY;
         lossPercent = 0;
         long before = nextProposal;
         for (int round = 0; round < 2_000; round++) {
             for (var member : members) {
-                // Somebody stops a leader that lost its vote and leads on.
+                // Restart a removed leader that has not stepped down, as an operator would.
                 boolean isVoter =
                         member.node.raft.tracker.membership().voters().contains(member.id);
                 if (!isVoter && member.node.raft.role() == RaftRole.LEADER) restart(member);
@@ -602,7 +621,7 @@ final class RandomGroup {
                 stabilize();
             }
         }
-        throw new AssertionError("no progress in a healed world: " + states());
+        throw new AssertionError("no progress after all faults stopped: " + states());
     }
 
     private boolean isCaughtUp() {
@@ -650,7 +669,7 @@ final class RandomGroup {
             }
             if (idle) return;
         }
-        throw new AssertionError("messages never end: " + states());
+        throw new AssertionError("the group did not stabilize: " + states());
     }
 
     private String states() {

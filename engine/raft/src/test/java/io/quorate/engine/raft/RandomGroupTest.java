@@ -10,13 +10,14 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Groups in a hostile world: messages are lost, reordered and doubled, members crash, lose what was
- * not forced to disk and come back, the membership changes, logs are compacted. The safety
- * properties of Raft figure 3 are checked after every event, and at the end, with the world healed,
- * the group must do its work.
+ * Runs Raft groups under random faults: messages are lost, reordered and duplicated; members crash,
+ * lose unsynced writes and restart; the membership changes; logs are compacted. The safety
+ * properties of Raft figure 3 are checked after every event. At the end all faults stop, and the
+ * group must make progress.
  *
- * <p>A failure names its seed; {@code -Dquorate.raft.seed=N} replays it alone, {@code
- * -Dquorate.raft.runs=N} runs more seeds and {@code -Dquorate.raft.events=N} longer ones.
+ * <p>A failure reports its seed. {@code -Dquorate.raft.seed=N} replays it, {@code
+ * -Dquorate.raft.runs=N} sets the number of seeds, and {@code -Dquorate.raft.events=N} the events
+ * per run.
  */
 class RandomGroupTest {
     private static final int EVENTS = Integer.getInteger("quorate.raft.events", 4_000);

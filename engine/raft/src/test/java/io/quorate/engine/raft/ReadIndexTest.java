@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** Linearizable reads without the log: dissertation §6.4. */
+/** Tests linearizable reads with ReadIndex (dissertation §6.4). */
 class ReadIndexTest {
     private static void read(TestGroup.Member member, String context) {
         member.node.readIndex(context.getBytes(UTF_8));
@@ -66,7 +66,7 @@ class ReadIndexTest {
         group.get(1).processReady();
         var firstRound = List.copyOf(group.network);
         group.network.clear();
-        // The answers of the first round are held back.
+        // Delay the responses of the first round.
         firstRound.forEach(group::deliver);
         group.get(2).processReady();
         group.get(3).processReady();
@@ -121,7 +121,7 @@ class ReadIndexTest {
         group.get(1).propose("x");
         group.stabilize();
         long acknowledged = group.get(1).commit();
-        // Leader, but its first entry does not get through.
+        // Member 2 becomes leader, but its first entry is not replicated.
         group.dropIf(m -> m.type() == MessageType.APP || m.type() == MessageType.HEARTBEAT);
         group.elect(2);
         read(group.get(2), "early");

@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** One voter whose log is written asynchronously: the way a one-member server runs. */
+/** Tests a single voter with asynchronous storage writes, as used by a single-member server. */
 class SingleVoterTest {
     private final MemoryLogStorage storage = new MemoryLogStorage();
     private final ArrayDeque<Message> appends = new ArrayDeque<>();
@@ -55,13 +55,13 @@ class SingleVoterTest {
                         RaftLogger.NONE));
     }
 
-    /** Takes what there is to do and queues it for the two storages. */
+    /** Takes a Ready and queues its append and apply messages. */
     private Ready collect() {
         var ready = node.ready();
         for (var message : ready.messages()) {
             if (message.to() == RawNode.APPEND_THREAD) appends.add(message);
             else if (message.to() == RawNode.APPLY_THREAD) applies.add(message);
-            else throw new AssertionError("a single voter has nobody to write to: " + message);
+            else throw new AssertionError("a single voter must not send to peers: " + message);
         }
         reads.addAll(ready.readStates());
         return ready;
@@ -96,7 +96,7 @@ class SingleVoterTest {
         node.bootstrap(List.of(new BootstrapPeer(1, "member one".getBytes(UTF_8))));
         node.campaign();
         runUntilIdle();
-        // A pending membership change forbids the first campaign.
+        // The unapplied configuration change blocked the first campaign.
         node.campaign();
         runUntilIdle();
         assertEquals(new SoftState(1, RaftRole.LEADER), node.status().softState());
@@ -117,7 +117,7 @@ class SingleVoterTest {
         var ready = collect();
         assertEquals(new HardState(1, 0, 1), ready.hardState());
         assertEquals(1, ready.entries().size());
-        // Committed, but not stable here yet.
+        // Committed, but not yet stable locally.
         assertTrue(ready.committedEntries().isEmpty());
         storeOne();
         collect();
@@ -212,7 +212,7 @@ class SingleVoterTest {
         runUntilIdle();
         long acknowledged = node.status().hardState().commit();
         storage.createSnapshot(1, node.status().conf(), new byte[0]);
-        // The commit index is not forced to disk: a crash may take it back.
+        // The commit index is not synced, so a crash may lower it.
         var hardState = storage.hardState();
         storage.setHardState(new HardState(hardState.term(), hardState.vote(), 1));
 

@@ -23,13 +23,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 
 /**
- * Members that are driven by hand and do all their work at once: {@link #stabilize} stores, sends,
- * delivers and applies until nothing is left. Everybody starts from a snapshot at index 1, term 1.
+ * A Raft group that tests drive synchronously. {@link #stabilize} persists, sends, delivers and
+ * applies until all members are idle. Each member starts from a snapshot at index 1, term 1.
  */
 public final class TestGroup {
     public static final int ELECTION_TICKS = 10;
 
-    /** A member with its stable storage and what it applied. */
+    /** A member with its stable storage and applied commands. */
     public final class Member {
         final long id;
         public final MemoryLogStorage storage = new MemoryLogStorage();
@@ -59,7 +59,7 @@ public final class TestGroup {
             return (level, message) -> logLines.add(message);
         }
 
-        /** Loses all that is not on stable storage. */
+        /** Restarts the member from its stable storage. */
         public void restart() {
             start();
         }
@@ -96,12 +96,12 @@ public final class TestGroup {
             for (int i = 0; i < times; i++) node.tick();
         }
 
-        /** Ticks until this member campaigns, whatever time-out it drew. */
+        /** Ticks long enough for any randomized election timeout to expire. */
         public void expireElectionTimeout() {
             tick(2 * ELECTION_TICKS);
         }
 
-        /** Takes one Ready, stores it and applies it; the messages go to the network. */
+        /** Persists and applies one Ready, and puts its messages on the network. */
         public Ready processReady() {
             var ready = node.ready();
             if (ready.hardState() != null) storage.setHardState(ready.hardState());
@@ -138,7 +138,7 @@ public final class TestGroup {
             storage.createSnapshot(appliedIndex, conf, data);
         }
 
-        /** Drops the log up to what is applied. */
+        /** Compacts the log up to the applied index. */
         public void compact() {
             storage.compact(appliedIndex);
         }
@@ -153,10 +153,10 @@ public final class TestGroup {
     private final Random random = new Random(1);
     private Predicate<Message> dropFilter = message -> false;
 
-    /** Messages on their way. */
+    /** Messages in flight. */
     public final List<Message> network = new ArrayList<>();
 
-    /** Voters 1 to {@code voters}. */
+    /** Creates a group with the voters 1 to {@code voters}. */
     public TestGroup(int voters) {
         this(voters, config -> config);
     }
@@ -192,7 +192,7 @@ public final class TestGroup {
                 logger);
     }
 
-    /** Settings that differ from the usual ones in what the caller says. */
+    /** Returns a copy of a configuration with the given options. */
     public static RaftConfig with(
             RaftConfig c, boolean checkQuorum, boolean preVote, boolean stepDownOnRemoval) {
         return with(
@@ -241,19 +241,19 @@ public final class TestGroup {
         return members.get(id);
     }
 
-    /** Adds a member that knows of no group yet. */
+    /** Adds a member with an empty log and configuration. */
     public Member addEmpty(long id) {
         var member = new Member(id, ConfState.EMPTY);
         members.put(id, member);
         return member;
     }
 
-    /** From now on loses the messages this is true for. */
+    /** Drops the matching messages from now on. */
     public void dropIf(Predicate<Message> filter) {
         dropFilter = filter;
     }
 
-    /** Cuts these members off from everybody else. */
+    /** Partitions these members from all others. */
     public void isolate(long... ids) {
         var isolated = IdSet.of(ids);
         dropIf(message -> isolated.contains(message.to()) != isolated.contains(message.from()));
@@ -263,11 +263,11 @@ public final class TestGroup {
         dropIf(message -> false);
     }
 
-    /** Stores, sends, delivers and applies until nothing is left to do. */
+    /** Persists, sends, delivers and applies until all members are idle. */
     public void stabilize() {
         boolean busy = true;
         for (int round = 0; busy; round++) {
-            if (round == 10_000) throw new AssertionError("the group does not come to rest");
+            if (round == 10_000) throw new AssertionError("the group did not stabilize");
             busy = false;
             for (var member : members.values()) {
                 while (member.node.hasReady()) {
@@ -279,7 +279,7 @@ public final class TestGroup {
         }
     }
 
-    /** Delivers what is on its way now. */
+    /** Delivers the messages that are currently in flight. */
     public boolean deliverAll() {
         var inFlight = List.copyOf(network);
         network.clear();
@@ -293,8 +293,8 @@ public final class TestGroup {
         try {
             to.node.step(message);
         } catch (ProposalDroppedException e) {
-            // A forwarded proposal may be dropped as any message may be lost.
-            to.logLines.add("dropped a proposal of " + message.from());
+            // A forwarded proposal may be dropped, like any message.
+            to.logLines.add("dropped a proposal from " + message.from());
         }
     }
 
@@ -307,7 +307,10 @@ public final class TestGroup {
         return get(id);
     }
 
-    /** A change of these steps, such as {@code "v4 r1"}. */
+    /**
+     * Parses a change such as {@code "v4 r1"}: v adds a voter, l adds a learner, and r removes a
+     * member.
+     */
     public static ConfChange change(String steps) {
         return change(ConfChange.Transition.AUTO, steps);
     }

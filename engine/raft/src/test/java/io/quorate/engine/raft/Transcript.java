@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A file of commands with the output each must have:
+ * A data-driven test file of commands and their expected output:
  *
  * <pre>
  * # a comment
@@ -16,8 +16,8 @@ import java.util.Map;
  * expected output, up to an empty line
  * </pre>
  *
- * Output that holds empty lines stands between two doubled separators. This is the format of etcd's
- * raft transcripts, so that those can be read as well.
+ * Output that contains empty lines is enclosed in double separators. This is the format of
+ * etcd-io/raft's test data, so those files can be replayed too.
  */
 public final class Transcript {
     private static final String SEPARATOR = "----";
@@ -25,13 +25,13 @@ public final class Transcript {
     /**
      * One command.
      *
-     * @param line line number of the command, from 1
-     * @param name what to do
-     * @param arguments values by key; an argument without value has none
-     * @param input lines between command and separator
-     * @param expected output, each line ended
-     * @param first index of the first expected line in the file, from 0
-     * @param end index after the last expected line
+     * @param line the line number of the command, starting at 1
+     * @param name the command name
+     * @param arguments the values by key; a positional argument has no values
+     * @param input the lines between the command and the separator
+     * @param expected the expected output, each line ending in a newline
+     * @param first the zero-based index of the first expected line in the file
+     * @param end the index after the last expected line
      */
     public record Command(
             int line,
@@ -41,7 +41,7 @@ public final class Transcript {
             String expected,
             int first,
             int end) {
-        /** The arguments without a value. */
+        /** Returns the positional arguments. */
         List<String> positional() {
             return arguments.entrySet().stream()
                     .filter(argument -> argument.getValue().isEmpty())
@@ -53,7 +53,7 @@ public final class Transcript {
             return arguments.getOrDefault(key, List.of());
         }
 
-        /** The single value of this argument, or {@code defaultValue} when it is not there. */
+        /** Returns the single value of an argument, or the default if it is absent. */
         String value(String key, String defaultValue) {
             var values = values(key);
             if (values.size() > 1) throw new IllegalArgumentException(key + " takes one value");
@@ -152,7 +152,10 @@ public final class Transcript {
         return List.of(inner.split("[ ,]+"));
     }
 
-    /** The file with these outputs instead of the expected ones, in the order of the commands. */
+    /**
+     * Returns the file's text with the expected outputs replaced by the given ones, in command
+     * order.
+     */
     String rewritten(List<String> outputs) {
         var text = new StringBuilder();
         int position = 0;

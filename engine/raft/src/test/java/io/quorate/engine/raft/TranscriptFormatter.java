@@ -11,7 +11,7 @@ import io.quorate.engine.raft.protocol.Snapshot;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Raft types as the lines that transcripts show. */
+/** Formats Raft types as they appear in transcripts. */
 final class TranscriptFormatter {
     private TranscriptFormatter() {}
 

@@ -18,19 +18,20 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The group of members that a transcript talks to. Members are numbered from 1 in the order in
- * which they are added; messages wait until a command delivers them. Commands:
+ * Executes the commands of a transcript on a Raft group. Members are numbered from 1 in the order
+ * in which they are added. Messages stay in flight until a command delivers them. Commands:
  *
  * <pre>
  * add-nodes COUNT voters=(..) learners=(..) index=N content=S inflight=N async-storage-writes=B
  *           prevote=B checkquorum=B read-only=safe|lease-based max-committed-size-per-ready=N
  *           disable-conf-change-validation=B step-down-on-removal=B
  * campaign ID                       propose ID DATA
- * propose-conf-change ID v1=B transition=auto|implicit|explicit   (steps such as v2 l3 r1 as input)
+ * propose-conf-change ID v1=B transition=auto|implicit|explicit   (input: steps such as v2 l3 r1)
  * process-ready ID..                process-append-thread ID..    process-apply-thread ID..
  * deliver-msgs ID.. type=T drop=(..)
- * stabilize ID.. log-level=L        runs and delivers until nothing is left to do
- * tick-election ID                  tick-heartbeat ID             set-randomized-election-timeout ID timeout=N
+ * stabilize ID.. log-level=L        (runs and delivers until the members are idle)
+ * tick-election ID                  tick-heartbeat ID
+ * set-randomized-election-timeout ID timeout=N
  * transfer-leadership from=ID to=ID forget-leader ID              report-unreachable ID ID
  * compact ID INDEX                  send-snapshot ID ID           read-index ID CONTEXT
  * raft-log ID                       raft-state                    status ID
@@ -43,7 +44,7 @@ public final class TranscriptGroup {
     private static final List<String> LEVELS =
             List.of("debug", "info", "warn", "error", "fatal", "none");
 
-    /** A member with what is queued for its storages, and each state it went through. */
+    /** A member with its storage and its queued append and apply work. */
     private static final class Member {
         final RawNode node;
         final SnapshottingStorage storage;
@@ -58,7 +59,7 @@ public final class TranscriptGroup {
         }
     }
 
-    /** Sends the newest state as snapshot, whatever the log was compacted to. */
+    /** Always offers the latest applied state as its snapshot, regardless of log compaction. */
     private static final class SnapshottingStorage implements LogStorage {
         final MemoryLogStorage log = new MemoryLogStorage();
         Snapshot newest;
@@ -117,13 +118,13 @@ public final class TranscriptGroup {
                 }
             };
 
-    /** Runs one command; what it prints, or "ok". */
+    /** Runs one command and returns its output, or "ok" if there is none. */
     String run(Transcript.Command command) {
         output = new StringBuilder();
         try {
             execute(command);
         } catch (ProposalDroppedException | CommandException e) {
-            // Shown at any level, also when everything else is silent.
+            // Errors are printed at every log level.
             output.append(e.getMessage());
         }
         if (output.isEmpty()) output.append("ok");
@@ -131,7 +132,7 @@ public final class TranscriptGroup {
         return output.toString();
     }
 
-    /** The command cannot be carried out. */
+    /** The command is invalid. */
     private static final class CommandException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -326,7 +327,7 @@ public final class TranscriptGroup {
         member.storage.log.append(entries);
     }
 
-    /** The state is the concatenation of all data. */
+    /** Applies entries. The state is the concatenation of their data. */
     private static void apply(Member member, List<Entry> entries) {
         for (var entry : entries) {
             var last = member.storage.newest;
@@ -404,7 +405,7 @@ public final class TranscriptGroup {
     private List<Message> waitingFor(long id, String type, boolean drop) {
         return inFlight.stream()
                 .filter(message -> message.to() == id)
-                // Storages lose nothing.
+                // Messages to and from local storage are never dropped.
                 .filter(message -> !(drop && isLocal(message)))
                 .filter(message -> type.isEmpty() || message.type().wireName().equals(type))
                 .toList();

@@ -18,12 +18,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Replays transcripts and compares what each command prints: our own from {@code
- * src/test/resources/transcripts}, and those in the directory that the system property {@code
- * quorate.raft.transcripts} names, such as {@code testdata} of etcd's raft library. With that
- * library's {@code quorum/testdata} and {@code confchange/testdata} beside it, they are replayed as
- * well. With {@code -Dquorate.raft.transcripts.rewrite=true} our own are rewritten instead; the
- * diff is then the change of behaviour to review.
+ * Replays transcripts and compares the output of each command. It runs those in {@code
+ * src/test/resources/transcripts}, and those in the directory named by the system property {@code
+ * quorate.raft.transcripts}, such as the {@code testdata} of etcd-io/raft. The sibling directories
+ * {@code quorum/testdata} and {@code confchange/testdata} are replayed too if they exist.
+ *
+ * <p>{@code -Dquorate.raft.transcripts.rewrite=true} rewrites the bundled transcripts instead, so
+ * that the diff shows the change in behaviour.
  */
 class TranscriptTest {
     private static final Path BUNDLED = Path.of("src/test/resources/transcripts");

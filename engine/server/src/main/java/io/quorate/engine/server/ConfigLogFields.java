@@ -10,17 +10,17 @@ import io.quorate.engine.server.config.ServerConfig;
 
 import java.util.Map;
 
-/** The settings of a member as its log tells them. */
+/** Builds the log fields that describe a member's configuration. */
 final class ConfigLogFields {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     private ConfigLogFields() {}
 
     /**
-     * Logs what support asks for first (PK-20).
+     * Logs the versions and settings needed to diagnose a problem.
      *
      * @param isNew whether the data directory is new
-     * @param cluster that a new data directory begins with
+     * @param cluster the initial membership of a new data directory
      */
     static void logStartup(ServerConfig config, boolean isNew, InitialMembership cluster) {
         ServerConfig.Raft raft = config.raft();
@@ -91,7 +91,7 @@ final class ConfigLogFields {
         LOG.log(INFO, "starting an etcd server", fields);
     }
 
-    /** Where the member listens, and what it tells others about that. */
+    /** Returns the listen and advertised URLs. */
     static Map<String, Object> addresses(ServerConfig config) {
         ServerConfig.Addresses addresses = config.addresses();
         return LogFields.of(
@@ -109,7 +109,7 @@ final class ConfigLogFields {
                 MemberUrl.toStrings(addresses.listenMetrics()));
     }
 
-    /** What tells this member from others of the same host. */
+    /** Returns the fields that distinguish this member from others on the same host. */
     static Map<String, Object> identity(ServerConfig config) {
         return LogFields.of(
                 "name",

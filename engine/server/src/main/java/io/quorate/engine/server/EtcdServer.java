@@ -36,6 +36,8 @@ import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.transport.TransportException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,12 +45,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A member as a library: storage, replica, services and listeners, put together and taken apart in
- * order. {@code bin/etcd} is this and a command line.
+ * An embeddable cluster member: assembles storage, the Raft node, the services and the listeners,
+ * and shuts them down in order. {@code bin/etcd} adds only a command line.
  *
- * <p>Start: addresses are tried, the data directory is looked at, storage is opened, the replica
- * starts, peer and client addresses are bound, and once the member has published itself to its
- * cluster clients are served and {@link #ready} completes. Stop is the way back. Any thread.
+ * <p>Start-up validates the data directory, probes the listen addresses, opens storage, starts the
+ * node and binds the peer and client listeners. Once the member has published its attributes to the
+ * cluster, it serves clients and {@link #ready} completes. Shutdown runs in reverse order.
+ * Thread-safe.
  */
 public final class EtcdServer implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -58,7 +61,7 @@ public final class EtcdServer implements AutoCloseable {
     private final MetricRegistry metrics;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
-    // The replica runs, and can learn of its removal, before start() has bound the listeners.
+    // The node can learn of its own removal before start() has bound the listeners.
     private final CompletableFuture<Void> listening = new CompletableFuture<>();
     private final AtomicBoolean closing = new AtomicBoolean();
     private final Stores stores;
@@ -127,7 +130,7 @@ public final class EtcdServer implements AutoCloseable {
         config.features().forEach(this::registerFeatureMetric);
     }
 
-    /** Gives free space back before the start, where there is more than the flag allows (FL-98). */
+    /** Defragments the state store if that would free more than the configured threshold. */
     private void defragmentIfNeeded() {
         long megabytes = config.hostOptions().defragThresholdMegabytes();
         if (megabytes == 0) return;
@@ -141,7 +144,7 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    /** Shows a feature gate as a metric (ME-10). */
+    /** Exports a feature gate as a metric. */
     private void registerFeatureMetric(ServerConfig.Feature feature) {
         metrics.gauge(
                         "etcd_server_feature_enabled",
@@ -154,8 +157,8 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /**
-     * A first start may have been cut off after it had named the member in the log, and before
-     * anything else was written. Then this start is the first one again, by the configuration.
+     * Starts the Raft node. If an earlier first start was interrupted after writing only the
+     * member's identity to the log, bootstraps again from the configuration.
      */
     private Node startNode(
             PluginRegistry plugins,
@@ -193,20 +196,20 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /**
-     * Begins to load the classes of the web server, in a thread of its own: a process that is about
-     * to {@link #start} serves its first call sooner by it. Not needed for anything else.
+     * Starts loading the web server's classes on a background thread. Optional; it shortens the
+     * time to the first response in a process that is about to call {@link #start}.
      */
     public static void preload() {
         Thread.ofPlatform().daemon().name("load-web-server").start(HttpListener::preloadClasses);
     }
 
     /**
-     * Starts a member. Returns when its replica runs and its addresses are bound; the calls of
-     * clients are served when {@link #ready} completes, which takes a majority of the cluster.
+     * Starts a member. Returns once its node is running and its listeners are bound. Client
+     * requests are served when {@link #ready} completes, which requires a quorum.
      *
-     * @throws ConfigException for a configuration that does not fit this machine, the data
-     *     directory or itself; nothing was changed
-     * @throws StorageException for storage that cannot be opened
+     * @throws ConfigException if the configuration is invalid or does not match the host or the
+     *     data directory; nothing has been modified
+     * @throws StorageException if storage cannot be opened
      */
     public static EtcdServer start(ServerConfig config) {
         ResourceLimits.check(config);
@@ -265,29 +268,38 @@ public final class EtcdServer implements AutoCloseable {
         return server;
     }
 
-    /** Completes when clients are served; exceptionally when the member ends before. */
+    /**
+     * Returns a future that completes when client requests are served, or exceptionally if the
+     * member stops first.
+     */
     public CompletableFuture<Void> ready() {
         return ready.copy();
     }
 
-    /** Completes when the member has ended: normally after {@link #close}, else with the cause. */
+    /**
+     * Returns a future that completes when the member has stopped: normally after {@link #close},
+     * otherwise exceptionally with the cause.
+     */
     public CompletableFuture<Void> terminated() {
         return terminated.copy();
     }
 
-    /** Where clients are served; ports that the system chose are filled in. */
+    /** Returns the URLs on which clients are served, with ephemeral ports resolved. */
     public List<MemberUrl> clientUrls() {
         return clients.boundUrls();
     }
 
-    /** The replica, for programs that embed a server. It belongs to the server. */
+    /**
+     * Returns the Raft node, for applications that embed the server. The server owns it; do not
+     * close it.
+     */
     public Node node() {
         return node;
     }
 
     /**
-     * Stops in order: no new calls, those in flight may end within a grace, then the replica and
-     * its storage. A second call returns at once.
+     * Shuts down gracefully: stops accepting requests, gives in-flight ones a grace period, and
+     * then stops the node and closes storage. Subsequent calls return immediately.
      */
     @Override
     public void close() {
@@ -322,8 +334,8 @@ public final class EtcdServer implements AutoCloseable {
         LOG.log(INFO, "now serving peer/client/metrics", fields);
     }
 
-    /** Called once, by a thread of the replica, which what follows must not hold up. */
-    private void onNodeReady(Void unused, Throwable failure) {
+    /** Called once on a node thread, which must not be blocked. */
+    private void onNodeReady(Void unused, @Nullable Throwable failure) {
         if (failure != null) {
             ready.completeExceptionally(failure);
             return;
@@ -342,14 +354,14 @@ public final class EtcdServer implements AutoCloseable {
         terminated.completeExceptionally(cause);
     }
 
-    /** How the end of the replica reaches the program that runs this server. */
+    /** Propagates the node's failure or removal to the application that runs this server. */
     private final class Lifecycle implements NodeListener {
         @Override
         public void failed(Throwable cause) {
             EtcdServer.this.failed(cause);
         }
 
-        /** Nothing is wrong with the process of a removed member, so it ends in order (EX-03). */
+        /** Shuts down gracefully, because removal from the cluster is not a failure. */
         @Override
         public void removed() {
             listening.thenRun(() ->
@@ -374,7 +386,8 @@ public final class EtcdServer implements AutoCloseable {
         return new NodeConfig(
                 config.name(),
                 MemberUrl.toStrings(config.addresses().advertiseClient()),
-                // The others know a founder by what they found, which may be written otherwise.
+                // Peers know an initial member by its discovered URLs, which may be spelled
+                // differently.
                 config.bootstrap().existing() ? advertised : cluster.localPeerUrls(),
                 cluster.urls(),
                 cluster.token(),

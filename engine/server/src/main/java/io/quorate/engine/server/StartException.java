@@ -4,7 +4,9 @@ import io.quorate.api.http.server.ConfigException;
 
 import java.util.function.Supplier;
 
-/** A start that is refused for what is on this machine: plugins, data, or addresses. */
+/**
+ * Thrown when a member cannot start because of the state of its host: plugins, data or addresses.
+ */
 public final class StartException extends ConfigException {
     private static final long serialVersionUID = 1;
 
@@ -12,7 +14,7 @@ public final class StartException extends ConfigException {
         super(message, cause);
     }
 
-    /** Makes every refusal of {@code step} one of these. */
+    /** Runs a start-up step, rethrowing any {@link ConfigException} as a {@code StartException}. */
     static <T> T wrapping(Supplier<T> step) {
         try {
             return step.get();

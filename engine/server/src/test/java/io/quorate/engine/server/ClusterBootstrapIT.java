@@ -40,7 +40,7 @@ import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
-/** Members find each other at their first start, or are told why not. */
+/** Tests bootstrapping and joining a cluster, and the errors when that fails. */
 final class ClusterBootstrapIT extends ClusterTestBase {
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2"})
@@ -67,7 +67,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         assertNoClientEndpoints(peers.get("c"));
     }
 
-    /** The addresses of peers serve raft, and pages of their own. */
+    /** Checks that a peer URL serves no client endpoints. */
     private void assertNoClientEndpoints(MemberUrl peer) {
         for (String path : List.of("/health", "/metrics", "/v3/kv/range", "/v2/keys")) {
             assertThrows(IOException.class, () -> httpGet(peer, path), path);
@@ -97,12 +97,12 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         assertTrue(message.endsWith(" has already been bootstrapped"), message);
     }
 
-    /** What a member says that does not start. */
+    /** Returns the error message of a member that fails to start. */
     private static String startError(ServerConfig config) {
         return assertThrows(ConfigException.class, () -> EtcdServer.start(config)).getMessage();
     }
 
-    /** Killed after the log was named and before anything was in it, a member starts once more. */
+    /** A member that was killed after writing only its identity to the log bootstraps again. */
     @Test
     @Tag("CS-03")
     @Tag("RC-09")
@@ -138,7 +138,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         MemberUrl url = reserve("b");
         retryChange(() -> addLearner(first, url.text()));
         long id = memberAt(url.text(), first).getID();
-        // The command line of the first start names a member that has been removed since.
+        // The command line of the first start names a member that has since been removed.
         reserve("removed");
         ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
         writeIdentityOnly(joiner, new LogIdentity(first.node().clusterId(), id));
@@ -197,7 +197,10 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         stores.closeAll();
     }
 
-    /** Two clusters at one address: each says so, and neither ends. */
+    /**
+     * A member of another cluster uses the same peer URL. Both sides log the mismatch and keep
+     * running.
+     */
     @Test
     @Tag("EX-08")
     void clusterIdMismatchIsLoggedAndStopsNoMember() throws Exception {

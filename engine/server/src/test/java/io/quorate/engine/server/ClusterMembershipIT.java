@@ -42,7 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Members join, are promoted, changed and removed while the cluster serves. */
+/** Tests adding, promoting, updating and removing members of a running cluster. */
 final class ClusterMembershipIT extends ClusterTestBase {
     @Test
     @Tag("RC-06")
@@ -93,19 +93,20 @@ final class ClusterMembershipIT extends ClusterTestBase {
                                                 .build()));
         put(second, "key", "other");
         assertEquals("other", get(first, "key"));
-        // The two must have been connected for five seconds (RC-03).
+        // The removal is accepted only once the two members have been connected for five seconds.
         retryChange(() ->
                 cluster(first)
                         .memberRemove(
                                 MemberRemoveRequest.newBuilder().setID(added.getID()).build()));
         second.terminated().get(60, TimeUnit.SECONDS);
         put(first, "key", "alone");
-        // On its old data it hears the same again, and ends in order again.
+        // Restarted on its old data, the member learns of its removal again and shuts down
+        // gracefully.
         EtcdServer again = start(config("b", "b", true, Cluster.DEFAULT));
         again.terminated().get(60, TimeUnit.SECONDS);
     }
 
-    /** A client writes all the time, and no member that was removed is ever one again. */
+    /** A client writes continuously, and a removed member must never rejoin. */
     @Test
     @Tag("T15")
     void reconfigurationUnderLoadNeverRestoresRemovedMember() throws Exception {
@@ -163,7 +164,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                         == 1);
     }
 
-    /** What is not answered is written again. */
+    /** Writes keys until stopped, retrying failed writes, and returns how many succeeded. */
     private static int writeUntil(AtomicBoolean stopped, KVGrpc.KVBlockingStub kv) {
         int written = 0;
         while (!stopped.get() || written == 0) {
@@ -242,7 +243,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                                                 .setID(7)
                                                 .addPeerURLs("http://127.0.0.1:1")
                                                 .build()));
-        // A cluster of one may grow, but not again before the second has started.
+        // A single-member cluster can add one member, but not another until that one has started.
         addMember(first, "http://127.0.0.1:1");
         assertRejected(
                 "etcdserver: re-configuration failed due to not enough started members",
@@ -250,7 +251,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 () -> addMember(first, "http://127.0.0.1:2"));
     }
 
-    /** A follower passes the caller's token on, and the leader judges again. */
+    /** A follower forwards the caller's token, and the leader authorizes the request again. */
     @Test
     @Tag("CL-10")
     @Tag("CL-13")
@@ -314,7 +315,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         EtcdServer first = servers.get(0);
         EtcdServer stoppedMember = servers.get(2);
         stoppedMember.close();
-        // Until a ping fails, a member that is gone counts as connected.
+        // A stopped member counts as connected until a ping fails.
         String active =
                 "\netcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 1\n"
                         .formatted(first.node().memberId(), stoppedMember.node().memberId());

@@ -48,7 +48,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Whole members in this process that find each other over real sockets: what their tests share. */
+/** Base class for tests of in-process members that communicate over real sockets. */
 @Timeout(180)
 public abstract class ClusterTestBase {
     private static final Raft FAST_RAFT =
@@ -57,22 +57,23 @@ public abstract class ClusterTestBase {
     static final String LEARNER_NOT_READY =
             "etcdserver: can only promote a learner member which is in sync with leader";
 
-    /** What a change is refused with that was done before. */
+    /** The errors returned when a change has already been applied. */
     private static final Set<String> ALREADY_APPLIED =
             Set.of(
                     "etcdserver: Peer URLs already exists",
                     "etcdserver: can only promote a learner member",
                     "etcdserver: member not found",
                     "etcdserver: user name already exists",
-                    // Nobody may enable auth once it is enabled.
+                    // Returned for an anonymous AuthEnable once auth is enabled.
                     "etcdserver: user name is empty");
 
     @TempDir public Path directory;
 
-    public final Map<String, MemberUrl> peers = new TreeMap<>(); // by name, with those yet to start
+    public final Map<String, MemberUrl> peers =
+            new TreeMap<>(); // by name, including members not yet started
     public String transport = Cluster.DEFAULT_TRANSPORT;
     public final List<AutoCloseable> resources =
-            new ArrayList<>(); // closed after the test, newest first
+            new ArrayList<>(); // closed after the test, in reverse order
 
     @AfterEach
     void closeAll() throws Exception {
@@ -80,8 +81,9 @@ public abstract class ClusterTestBase {
     }
 
     /**
-     * Makes a change, again as long as the cluster is not ready for it or gives no answer. What got
-     * no answer may have been done, and then the next attempt is refused.
+     * Applies a change, retrying while the cluster is unavailable or a learner has not caught up.
+     * An attempt that timed out may have been applied, so an "already applied" error after it
+     * counts as success.
      */
     public static void retryChange(Action change) {
         boolean maybeApplied = false;
@@ -101,7 +103,7 @@ public abstract class ClusterTestBase {
         }
     }
 
-    /** Waits until all know a leader. */
+    /** Waits until all members know a leader, and returns it. */
     static EtcdServer leaderOf(List<EtcdServer> servers) throws Exception {
         await(() -> servers.stream().allMatch(server -> server.node().leader() != 0));
         long leader = servers.getFirst().node().leader();
@@ -120,7 +122,7 @@ public abstract class ClusterTestBase {
     public static void await(Callable<Boolean> condition) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (!condition.call()) {
-            assertTrue(System.nanoTime() - deadline < 0, "it never came to be");
+            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting for condition");
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
@@ -144,7 +146,7 @@ public abstract class ClusterTestBase {
         List<EtcdServer> servers = new ArrayList<>();
         for (String name : names) servers.add(start(config(name, name, false, Cluster.DEFAULT)));
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
-        // A member that is ready has told its name, which the others may not have applied yet.
+        // A ready member has published its name, but the others may not have applied that yet.
         await(() ->
                 servers.stream()
                         .flatMap(server -> server.node().state().members().stream())
@@ -239,7 +241,10 @@ public abstract class ClusterTestBase {
                 .toStringUtf8();
     }
 
-    /** Asks again what met an election, as any call may on a machine short of processors. */
+    /**
+     * Retries a call that fails with {@code UNAVAILABLE}, because an election can occur at any time
+     * on a loaded machine.
+     */
     public static <T> T retryUnavailable(Supplier<T> call) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (true) {

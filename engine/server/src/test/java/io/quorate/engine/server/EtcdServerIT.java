@@ -44,7 +44,7 @@ import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
-/** Whole members in this process, on ports that the system chooses. */
+/** Tests complete in-process members on ephemeral ports. */
 @Timeout(120)
 class EtcdServerIT {
     private static final List<MemberUrl> ANY_PORT = MemberUrl.parseList("http://127.0.0.1:0");
@@ -94,7 +94,10 @@ class EtcdServerIT {
         HttpListener.checkBindable(List.of(url), false);
     }
 
-    /** The next process of a member often starts before the last one has ended; it waits. */
+    /**
+     * A member's next process often starts before the previous one has exited, and must wait for
+     * it.
+     */
     @Test
     @Tag("DD-08")
     void lockedDataDirectoryLogsWarningAndWaits() throws Exception {
@@ -236,7 +239,10 @@ class EtcdServerIT {
         return config(directory.resolve("data"), plugin, clients);
     }
 
-    /** Member "a" on ports that the system chooses, of a cluster that is advertised elsewhere. */
+    /**
+     * Returns the configuration of member "a", which listens on ephemeral ports and advertises a
+     * fixed URL.
+     */
     static ServerConfig config(Path dataDir, String plugin) {
         return config(dataDir, plugin, ANY_PORT);
     }

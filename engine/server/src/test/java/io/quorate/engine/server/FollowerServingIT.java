@@ -40,9 +40,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What a client may ask of any member, and of one that knows no leader. */
+/** Tests the requests that followers and leaderless members can serve. */
 final class FollowerServingIT extends ClusterTestBase {
-    /** Only the leader counts the time of leases, and every member answers for it. */
+    /** Only the leader tracks lease expiry, so followers must forward these requests. */
     @Test
     @Tag("LE-09")
     @Tag("LE-11")
@@ -69,7 +69,7 @@ final class FollowerServingIT extends ClusterTestBase {
             assertEquals(0, keepAlive(server, 77));
             assertEquals(-1, timeToLive(server, 77).getTTL());
         }
-        // Asked while there is no leader, a member answers when there is one.
+        // A request that arrives during an election completes once there is a new leader.
         leader.close();
         assertEquals(600, keepAlive(follower, id));
         assertEquals(600, timeToLive(followers.getLast(), id).getGrantedTTL());
@@ -82,7 +82,7 @@ final class FollowerServingIT extends ClusterTestBase {
         EtcdServer leader = leaderOf(servers);
         EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
         retryUnavailable(() -> lease(follower).leaseGrant(grant(600).toBuilder().setID(7).build()));
-        // More than a stream has in flight; only one of the leases exists.
+        // More renewals than a stream allows in flight; only one of the leases exists.
         List<Integer> ids = IntStream.rangeClosed(1, 3000).boxed().toList();
         String body = ids.stream().map(id -> "{\"ID\":" + id + "}").collect(Collectors.joining());
         Duration timeout = Duration.ofSeconds(60);
@@ -139,7 +139,7 @@ final class FollowerServingIT extends ClusterTestBase {
         return seconds;
     }
 
-    /** A watch needs nobody but the member that is asked, which tells what it has applied. */
+    /** A watch is served from the member's own applied state and needs no other member. */
     @Test
     @Tag("WA-32")
     void followerServesWatchesLocally() throws Exception {
@@ -157,7 +157,7 @@ final class FollowerServingIT extends ClusterTestBase {
         WatchResponse live = received.poll(60, TimeUnit.SECONDS);
         assertEquals("live", live.getEvents(0).getKv().getValue().toStringUtf8());
         assertEquals(follower.node().memberId(), live.getHeader().getMemberId());
-        // Without a leader, and so without agreement, watches of the past are served.
+        // Watches from a past revision are served even without a leader.
         leader.close();
         await(() -> follower.node().leader() == 0);
         requests.onNext(watch("key", 1));
@@ -195,7 +195,7 @@ final class FollowerServingIT extends ClusterTestBase {
         };
     }
 
-    /** What needs no agreement goes on: probes of local reads, and the status. */
+    /** Requests that need no quorum still succeed: serializable health checks and the status. */
     @Test
     @Tag("HT-04")
     @Tag("HT-06")

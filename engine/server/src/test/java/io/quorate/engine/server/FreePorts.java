@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports to listen on again and again: below those that Linux gives to connections which go out, one
- * of which could take a port while nobody listens on it.
+ * Allocates ports that can be bound repeatedly. They lie below Linux's ephemeral range, so an
+ * outgoing connection cannot take one while it is unbound.
  */
 public final class FreePorts {
     private static final int FIRST = 15_000;
@@ -23,7 +23,7 @@ public final class FreePorts {
 
     private FreePorts() {}
 
-    /** One that is free now, and that nobody in this process got before. */
+    /** Returns a free port that this process has not allocated before. */
     public static int next() throws IOException {
         while (true) {
             int port = 8 * ThreadLocalRandom.current().nextInt(FIRST / 8, END / 8) + FORK % 8;

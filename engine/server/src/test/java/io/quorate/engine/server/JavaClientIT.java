@@ -41,7 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** The project's own client against a whole member, with restarts in between. */
+/** Tests Quorate's Java client against a real member, including restarts. */
 @Timeout(120)
 final class JavaClientIT {
     @TempDir Path directory;
@@ -103,7 +103,7 @@ final class JavaClientIT {
             ByteString large = ByteString.copyFromUtf8("x".repeat(100_000));
             for (int i = 0; i < 50; i++) {
                 var put = PutRequest.newBuilder().setKey(Keys.of("large/" + i)).setValue(large);
-                // So many bytes may meet a disk that stalls for longer than a member waits.
+                // Retry, because a disk stall under this much data can exceed the request timeout.
                 client.call(KVGrpc.getPutMethod(), put.build(), RetryPolicy.IDEMPOTENT);
             }
             assertEquals(50, client.kv().prefix("large/").size());

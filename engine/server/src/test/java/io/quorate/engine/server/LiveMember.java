@@ -25,7 +25,7 @@ import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A member in this process and a client of it. */
+/** An in-process member with a gRPC client. */
 public final class LiveMember implements AutoCloseable {
     private final Path dataDir;
     public final EtcdServer server;
@@ -33,7 +33,7 @@ public final class LiveMember implements AutoCloseable {
     public final KVGrpc.KVBlockingStub kv;
     final MaintenanceGrpc.MaintenanceBlockingStub maintenance;
 
-    /** Starts one on a data directory, and waits until it serves. */
+    /** Starts a member on a data directory and waits until it is ready. */
     public LiveMember(Path dataDir, String plugin) throws Exception {
         this.dataDir = dataDir;
         server = EtcdServer.start(EtcdServerIT.config(dataDir, plugin));
@@ -56,7 +56,7 @@ public final class LiveMember implements AutoCloseable {
         return find(key).getValue().toStringUtf8();
     }
 
-    /** The key, empty where there is none. */
+    /** Returns the key-value pair, or the default instance if the key does not exist. */
     public KeyValue find(String key) {
         var response = kv.range(RangeRequest.newBuilder().setKey(utf8(key)).build());
         return response.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : response.getKvs(0);
@@ -77,8 +77,8 @@ public final class LiveMember implements AutoCloseable {
     /**
      * Calls the v2 API.
      *
-     * @param form what to send, such as {@code value=1&ttl=9}; empty to read
-     * @return the answer
+     * @param form the form to PUT, such as {@code value=1&ttl=9}; empty for a GET
+     * @return the response body
      */
     public String v2(String key, String form) throws IOException {
         URI url =
@@ -99,7 +99,9 @@ public final class LiveMember implements AutoCloseable {
         }
     }
 
-    /** Copies its files while it runs and has nothing to do: what a crash would leave. */
+    /**
+     * Copies the files of the idle running member, which is equivalent to the result of a crash.
+     */
     public void copyAsCrashed(Path copy) throws IOException {
         try (Stream<Path> files = Files.walk(dataDir)) {
             for (Path file : files.toList()) {

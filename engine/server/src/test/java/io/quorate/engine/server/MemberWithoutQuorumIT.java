@@ -26,7 +26,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** The first of three members waits for another one, and whoever looks at it sees a live member. */
+/**
+ * Tests the first of three members while it waits for a quorum: monitoring must show it as alive.
+ */
 final class MemberWithoutQuorumIT extends ClusterTestBase {
     @Test
     @Tag("HT-22")

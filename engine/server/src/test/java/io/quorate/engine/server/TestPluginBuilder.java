@@ -16,8 +16,8 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
 /**
- * A plugin as somebody else would ship it: compiled here into a jar, in a folder of its own. Called
- * {@code acme} and right in everything but what a test changes.
+ * Compiles a third-party plugin into a jar in its own directory. The plugin is named {@code acme}
+ * and is valid, except for what a test overrides.
  */
 public final class TestPluginBuilder {
     private static final String STORAGE = "io.quorate.spi.storage";
@@ -58,7 +58,7 @@ public final class TestPluginBuilder {
                         "throw new AssertionError();");
     }
 
-    /** Finds the member that asks, and no other. */
+    /** Returns a discovery plugin that finds only the calling member. */
     public static TestPluginBuilder discovery() {
         return new TestPluginBuilder(DISCOVERY, "DiscoveryProvider")
                 .with(
@@ -67,7 +67,7 @@ public final class TestPluginBuilder {
                                 + " env.peerUrls())), env.token());");
     }
 
-    /** Prints what it is told. */
+    /** Returns an audit plugin that appends its records to a file. */
     public static TestPluginBuilder audit() {
         return new TestPluginBuilder("io.quorate.spi.audit", "AuditProvider")
                 .with(
@@ -86,7 +86,7 @@ public final class TestPluginBuilder {
                         """);
     }
 
-    /** The same with another body for a method, or with one more method. */
+    /** Adds a method, or replaces its body. */
     public TestPluginBuilder with(String method, String body) {
         bodies.put(method, body);
         return this;
@@ -96,13 +96,13 @@ public final class TestPluginBuilder {
         return with("public String name()", "return \"" + name + "\";");
     }
 
-    /** Without the line in the descriptor that makes a class a plugin. */
+    /** Omits the {@code provides} clause from the module descriptor. */
     public TestPluginBuilder withoutProvides() {
         provides = false;
         return this;
     }
 
-    /** Puts it into a folder of this name, as version 2.5. */
+    /** Builds the plugin as version 2.5 and installs it in the named subdirectory. */
     public void install(Path plugins, String name) throws IOException {
         Path build = Files.createTempDirectory("vendor-plugin-");
         Path module = build.resolve("module-info.java");
@@ -153,7 +153,7 @@ public final class TestPluginBuilder {
         assertEquals(0, result);
     }
 
-    /** A module as a jar, be it one or a folder of classes now. */
+    /** Copies a module, which may be a jar or a class directory, to a jar. */
     public static void copy(Path module, Path jar) throws IOException {
         if (Files.isDirectory(module)) {
             jar(module, jar);

@@ -19,35 +19,35 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What a member does differently so that a command has the same effect on it and on members of
- * etcd's own. The table is in docs/reference/mixed-clusters.md.
+ * Adjusts and restricts commands in a mixed cluster, so that each has the same effect on this
+ * member as on etcd members. The differences are listed in docs/reference/mixed-clusters.md.
  */
 public final class EtcdCompatibility {
-    /** Go sorts up to so many permissions by insertion, which keeps equal keys in their order. */
+    /** Go uses insertion sort, which is stable, for up to this many permissions. */
     private static final int MAX_STABLE_SORT_SIZE = 12;
 
     private static final String AMBIGUOUS_GRANT =
             "a narrower grant for a range that shares its first key with another, in a role of more"
                     + " than "
                     + MAX_STABLE_SORT_SIZE
-                    + " permissions; revoke the permission and grant it anew";
+                    + " permissions; revoke the permission and grant it again";
 
-    /** Peer URLs that mean the same to both kinds of member. */
+    /** Peer URLs that etcd and this server interpret identically. */
     private static final Pattern PLAIN_URL = Pattern.compile("https?://[\\w.:%\\[\\]-]+");
 
     private final StateMachine state;
 
-    /** Of a state; it holds nothing itself. */
+    /** Creates an instance for a state machine. The instance has no state of its own. */
     public EtcdCompatibility(StateMachine state) {
         this.state = state;
     }
 
     /**
-     * The command as etcd applies it; the same object where that is no different, and always under
-     * our own rules. For the apply thread.
+     * Returns the command that has the effect which etcd gives to {@code command}. Returns the same
+     * object if there is no difference, which is always the case in native mode. Apply thread only.
      *
-     * @param hasWaiter whether a caller of this member waits for the result
-     * @throws UnknownEffectException when there is no telling
+     * @param hasWaiter whether a client of this member is waiting for the result
+     * @throws UnknownEffectException if the effect on etcd members cannot be determined
      */
     public Command asApplied(Command command, Caller caller, boolean hasWaiter) {
         if (!state.compatibilityMode().isEtcdCompatible()) return command;
@@ -66,16 +66,19 @@ public final class EtcdCompatibility {
         };
     }
 
-    /** Why a command must not go into a log that etcd applies; empty when it may. Any thread. */
+    /**
+     * Returns why a command must not be proposed to a log that etcd members apply, or empty if it
+     * may be. Thread-safe.
+     */
     public Optional<String> incompatibility(Command command, Caller caller) {
         boolean isV35 = state.etcdReleaseLine() == EtcdReleaseLine.V3_5;
         return switch (command) {
             case Command.V2Write change when !isV35 || state.downgrade().enabled() ->
                     Optional.of(
-                            "a write of the v2 API, which only etcd 3.5 applies; finish the move"
+                            "a v2 API write, which only etcd 3.5 applies; complete the migration"
                                     + " first");
             case Command.Downgrade(DowngradeInfo info) when isV35 && info.enabled() ->
-                    Optional.of("a downgrade below 3.5; move back to etcd first");
+                    Optional.of("a downgrade below 3.5; migrate back to etcd first");
             case Command.RaiseAlarm(Alarm alarm)
                     when alarm.type() < Alarm.NONE || alarm.type() > Alarm.CORRUPT ->
                     Optional.of("an alarm other than NOSPACE and CORRUPT");
@@ -90,14 +93,14 @@ public final class EtcdCompatibility {
     private static Optional<String> incompatibility(List<String> peerUrls) {
         return peerUrls.stream().allMatch(PLAIN_URL.asMatchPredicate())
                 ? Optional.empty()
-                : Optional.of("a peer URL that not all can reach; give http(s)://host:port");
+                : Optional.of("a peer URL that etcd members cannot reach; use http(s)://host:port");
     }
 
     /**
-     * Makes, before a proposal, the checks that etcd leaves to the proposing member. Any thread.
+     * Performs the checks that etcd leaves to the proposing member. Thread-safe.
      *
-     * @return the caller that the entry is to name
-     * @throws EtcdException when the command is refused
+     * @return the caller to record in the log entry
+     * @throws EtcdException if the command is rejected
      */
     public Caller checkBeforeProposal(Command command, Caller caller) {
         if (command instanceof Command.V2Write) {
@@ -142,7 +145,10 @@ public final class EtcdCompatibility {
         return ops.stream().filter(op -> !(op instanceof Command.RangeOp)).toList();
     }
 
-    /** Whether the rights after a grant depend on how Go has sorted permissions of equal keys. */
+    /**
+     * Returns whether the permissions after a grant depend on how Go's unstable sort ordered
+     * permissions with equal keys.
+     */
     private boolean isAmbiguous(AuthCommand.RoleGrantPermission grant, Caller caller) {
         AuthState auth = state.auth();
         List<Permission> permissions =

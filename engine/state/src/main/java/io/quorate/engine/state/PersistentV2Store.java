@@ -12,7 +12,10 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
-/** The tree of the v2 API with its rows in the store. Changed by the apply thread. */
+/**
+ * Connects the in-memory v2 store to the state store: it loads the v2 records from a view, and adds
+ * changes to the write batch. Confined to the apply thread.
+ */
 final class PersistentV2Store {
     private final V2Store store;
 
@@ -22,9 +25,9 @@ final class PersistentV2Store {
     }
 
     /**
-     * Takes what a view holds. Watches of the tree stay.
+     * Replaces the content of the v2 store with that of a view. Existing v2 watches are kept.
      *
-     * @throws StorageException.CorruptionException when that is no tree
+     * @throws StorageException.CorruptionException if the records are not a valid v2 store
      */
     void replace(ReadView view) {
         try {
@@ -37,7 +40,7 @@ final class PersistentV2Store {
             store.replace(loader);
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(
-                    "the keys of the v2 API are damaged ("
+                    "the v2 store is corrupt ("
                             + e.getMessage()
                             + "); restore this member from a snapshot or from its peers",
                     e);

@@ -11,15 +11,17 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /**
- * A large read in chunks (KV-25..KV-30), all at the revision that was current, or asked for, when
- * the first chunk was read. A chunk takes no resources once it is handed out; each is read when it
- * is asked for, so a slow reader holds nothing up, and gets {@link EtcdError#COMPACTED} when
- * compaction passes its revision meanwhile. Used by one thread.
+ * Reads a large range in chunks, for etcd's RangeStream RPC. All chunks are read at the requested
+ * revision, or at the revision that was current for the first chunk.
+ *
+ * <p>Each chunk is read on demand and no resources are held in between, so a slow consumer blocks
+ * nothing. It gets {@link EtcdError#COMPACTED} if its revision is compacted in the meantime. Not
+ * thread-safe.
  */
 public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long INITIAL_CHUNK_LIMIT = 10;
 
-    /** Bytes of a KeyValue in a message beside its key and value, roughly. */
+    /** Approximate encoded size of a key-value, excluding its key and value. */
     private static final long OVERHEAD_BYTES = 24;
 
     private final StateMachine machine;
@@ -52,7 +54,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     /**
      * Reads the next chunk.
      *
-     * @throws EtcdException for a compacted or future revision
+     * @throws EtcdException if the revision is compacted or in the future
      */
     @Override
     public Chunk next() {
@@ -123,7 +125,10 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
                 .count();
     }
 
-    /** Doubles or halves far from the target only, so that it does not swing around it (KV-26). */
+    /**
+     * Doubles or halves the chunk limit, but only if the chunk size is far from the target, to
+     * avoid oscillation.
+     */
     private long nextChunkLimit(long bytes) {
         if (bytes < targetBytes / 2) return chunkLimit * 2;
         if (bytes > targetBytes * 2) return Math.max(1, chunkLimit / 2);
@@ -139,10 +144,11 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     }
 
     /**
-     * A piece of the answer.
+     * A chunk of the result.
      *
-     * @param result what it adds; revision, more and count are zero but in the last one (KV-27)
-     * @param last whether it is the last one
+     * @param result the key-values of this chunk; its revision, more and count fields are set only
+     *     in the last chunk
+     * @param last whether this is the last chunk
      */
     public record Chunk(RangeResult result, boolean last) {}
 }

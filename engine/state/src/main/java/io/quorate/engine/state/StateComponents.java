@@ -14,8 +14,8 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 
 /**
- * What is in the heap of one state: another one takes its place as a whole when the snapshot of
- * another member does. The thread rules are those of the parts.
+ * The in-memory components of a state, which are replaced together when a snapshot is installed.
+ * Each component documents its own thread safety.
  */
 record StateComponents(
         WriteTxn writer,
@@ -28,18 +28,17 @@ record StateComponents(
         MetaStore meta) {
 
     /**
-     * Reads all of it from a view. Takes about a second for each million rows.
+     * Loads all components from a view. Takes about one second per million records.
      *
-     * @param history begins anew behind what the view holds
-     * @throws io.quorate.spi.storage.StorageException.CorruptionException when a row is not what it
-     *     must be
+     * @param history is reset to start after the view's revision
+     * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
      */
     static StateComponents load(
             ReadView view, StateStore store, StateOptions options, EventHistory history) {
         MetaStore meta = new MetaStore(view);
         long compacted = Compactor.lastCompactRevision(meta);
         IndexLoader recovery = IndexLoader.load(view);
-        // Compaction may have removed the row of the newest revision; it must not come again.
+        // Compaction may have deleted the record of the newest revision, which must not be reused.
         long revision = Math.max(recovery.lastRevision(), compacted);
         LeaseStore leases = LeaseStore.load(view, recovery.index());
         history.reset(revision);

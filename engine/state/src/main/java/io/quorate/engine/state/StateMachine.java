@@ -50,35 +50,40 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * The replicated state: keys over a {@link StateStore}.
+ * The replicated state machine: an MVCC key-value store with leases, watches, auth, membership,
+ * alarms and the v2 store, persisted in a {@link StateStore}.
  *
- * <p>Threads. One thread at a time changes it: {@link #apply}, {@link #skip}, {@link #putMeta},
- * {@link #compactStep}, {@link #commit} and {@link #close}. Any thread reads, at any time, without
- * a lock: a read takes what the last finished command left and sees nothing of later ones.
+ * <p>Thread safety: one thread at a time, the <em>apply thread</em>, calls the mutating methods
+ * {@link #apply}, {@link #skip}, {@link #putMeta}, {@link #compactStep}, {@link #commit} and {@link
+ * #close}. Any thread may read without locking. A read sees the state after the last completed
+ * command, and is not affected by later ones.
  *
- * <p>Laws:
+ * <p>Guarantees:
  *
  * <ul>
- *   <li>A command shows wholly or not at all, to reads and in the store (KV-23).
- *   <li>A command that is refused changes nothing but the position.
- *   <li>What was applied is in memory until {@link #commit}; after a crash the caller applies the
- *       log from the store's position on.
- *   <li>After a {@link io.quorate.spi.storage.StorageException} from apply, skip or commit (NoSpace
- *       from commit apart, which may be repeated) the caller stops using it; reads still answer
- *       what was published before.
+ *   <li>Each command is atomic, both for reads and in the store.
+ *   <li>A rejected command changes only the applied position.
+ *   <li>Applied changes stay in memory until {@link #commit}. After a crash, the caller replays the
+ *       log from the store's position.
+ *   <li>After a {@link io.quorate.spi.storage.StorageException} from apply, skip or commit, the
+ *       caller must stop applying; reads still return the last published state. The exception is a
+ *       full disk during a commit, which may be retried.
  * </ul>
  *
- * <p>Compaction has two parts. The command makes old revisions unreadable at once. Their rows go in
- * bounded steps that the caller makes between its apply batches: while {@link
- * #isCompactionPending()}, it calls {@link #compactStep} and then {@link #commit}, best with a
- * pause in between (SE-12: 1000 rows, 10 ms). A crash between two steps does no harm: the rest
- * follows after the next open.
+ * <p>Compaction has two phases. The command makes old revisions unreadable immediately. The caller
+ * then deletes their records in bounded steps between apply batches: while {@link
+ * #isCompactionPending()} is true, it calls {@link #compactStep} and {@link #commit}, preferably
+ * with a pause in between (etcd uses 1000 records and 10 ms). A compaction that a crash interrupts
+ * resumes after the next open.
  */
 public final class StateMachine implements AutoCloseable {
-    /** A caller that waits for its answer to the end. */
+    /** The cancellation check for a read that cannot be canceled. */
     static final BooleanSupplier NEVER_CANCELED = () -> false;
 
-    /** The meta row of {@link #v2IndexAtAuthEnable}. etcd has none, so it is not hashed. */
+    /**
+     * The meta key for {@link #v2IndexAtAuthEnable}. etcd has no such record, so it is excluded
+     * from the hash.
+     */
     static final String AUTH_ENABLED_AT = "authEnabledAt";
 
     private final StateStore store;
@@ -92,8 +97,8 @@ public final class StateMachine implements AutoCloseable {
     private volatile CompatibilityMode compatibilityMode;
 
     /**
-     * What {@link Compactor#committed} was told, or will be when the commit is complete; -1 after
-     * one that found no space, for then the next one tells.
+     * The revision passed to {@link Compactor#committed}, now or when the pending commit completes.
+     * Reset to -1 if that commit fails on a full disk, so that the next commit passes it again.
      */
     private volatile long compactionCommitted = -1;
 
@@ -114,23 +119,30 @@ public final class StateMachine implements AutoCloseable {
         this.watches = new WatchHub(store, history, () -> snapshot, seqLock, dispatcher);
     }
 
-    /** Opens over a store, whose position it takes; rebuilds the key index from it. */
+    /**
+     * Opens a state machine with default options. It rebuilds the key index from the store, and
+     * starts at the store's applied position.
+     */
     public static StateMachine open(StateStore store) {
         return open(store, StateOptions.DEFAULT);
     }
 
-    /** As {@link #open(StateStore)}; watches are told by the apply thread itself. */
+    /**
+     * Like {@link #open(StateStore)}, with the given options. Watch events are dispatched on the
+     * apply thread.
+     */
     public static StateMachine open(StateStore store, StateOptions options) {
         return open(store, options, Runnable::run);
     }
 
     /**
-     * As {@link #open(StateStore)}. The store stays the caller's to close, after this. Takes some
-     * seconds for each million rows.
+     * Like {@link #open(StateStore)}, with the given options and watch dispatcher. Takes a few
+     * seconds per million records. The caller keeps ownership of the store, and closes it after the
+     * state machine.
      *
-     * @param dispatcher hands events to watches: runs a short task soon, never rejects one
-     * @throws io.quorate.spi.storage.StorageException.CorruptionException when a row is not what it
-     *     must be
+     * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
+     *     never reject one
+     * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
      */
     public static StateMachine open(StateStore store, StateOptions options, Executor dispatcher) {
         try (ReadView view = store.view()) {
@@ -141,21 +153,20 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
-    /** The keys of the v2 API that a view holds. Takes about a second for each million. */
+    /** Loads the v2 store from a view. Takes about one second per million nodes. */
     public static V2Store loadV2Store(ReadView view) {
         return new PersistentV2Store(view).store();
     }
 
-    /** The rules by which commands are applied. */
+    /** Returns the mode in which commands are applied. */
     public CompatibilityMode compatibilityMode() {
         return compatibilityMode;
     }
 
     /**
-     * Applies the next commands by other rules, which reach the store with the next commit. For the
-     * apply thread.
+     * Sets the mode for subsequent commands. It is persisted by the next commit. Apply thread only.
      *
-     * @param etcd empty for our own rules
+     * @param etcd the settings of the etcd members in a mixed cluster, or empty for native mode
      */
     public void setCompatibilityMode(Optional<EtcdApplySettings> etcd) {
         boolean sameMode = etcd.isPresent() == compatibilityMode.isEtcdCompatible();
@@ -165,30 +176,31 @@ public final class StateMachine implements AutoCloseable {
         putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
     }
 
-    /** The generation of the {@link #clusterVersion}. */
+    /** Returns the group of etcd releases that the {@link #clusterVersion} belongs to. */
     public EtcdReleaseLine etcdReleaseLine() {
         return EtcdReleaseLine.of(clusterVersion().orElse(""));
     }
 
-    /** Position of the last applied entry. */
+    /** Returns the position of the last applied entry. */
     public LogPosition applied() {
         return snapshot.applied();
     }
 
     /**
-     * As {@link #apply(Command, Caller, LogPosition)} on behalf of nobody in particular, which
-     * suffices while auth is off.
+     * Like {@link #apply(Command, Caller, LogPosition)} with the anonymous caller, which suffices
+     * while auth is disabled.
      */
     public Result apply(Command command, LogPosition position) {
         return apply(command, Caller.ANONYMOUS, position);
     }
 
     /**
-     * Applies a command at its log position. Effects are visible to reads on return; they reach the
-     * store with the next {@link #commit}.
+     * Applies a command. Its effects are visible to reads on return, and are written to the store
+     * by the next {@link #commit}.
      *
-     * @throws EtcdException when the command is refused, or the caller may not have it applied;
-     *     then nothing changed but the position
+     * @param position the log position of the command
+     * @throws EtcdException if the command is rejected or the caller lacks permission; only the
+     *     applied position has then changed
      */
     public Result apply(Command command, Caller caller, LogPosition position) {
         try {
@@ -202,7 +214,7 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
-    /** Refuses a command that an alarm forbids, or that the caller has no right to. */
+    /** Rejects a command that an alarm blocks, or for which the caller lacks permission. */
     void checkAllowed(Command command, Caller caller) {
         if (command instanceof Command.V2Write && caller.equals(Caller.PREAUTHORIZED)) return;
         components.alarms().check(command);
@@ -285,7 +297,8 @@ public final class StateMachine implements AutoCloseable {
 
     /**
      * Returns the index of the v2 store at the last {@code auth enable} that found v2 accounts, or
-     * 0. Accounts that were written up to that index grant nothing while auth is on. Thread-safe.
+     * 0. Accounts that were written up to that index grant nothing while auth is enabled.
+     * Thread-safe.
      */
     public long v2IndexAtAuthEnable() {
         byte[] record = meta(AUTH_ENABLED_AT);
@@ -293,12 +306,16 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * @param indexes that it takes in the tree of the v2 API, where etcd keeps its members
+     * Advances the v2 store index for a cluster change, because etcd keeps its members in the v2
+     * store.
+     *
+     * @param indexes the number of v2 indexes that the change consumes
      */
     private Result.Done clusterChanged(int indexes) {
         WriteBatch batch = components.writer().batch();
         if (compatibilityMode.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
-            // Its snapshots have no index of the tree, so members that counted would not agree.
+            // Snapshots of these etcd versions have no v2 index, so members that counted would
+            // diverge.
             v2Store.restartIfEmpty(batch);
         } else {
             for (int i = 0; i < indexes; i++) v2Store.countClusterChange(batch);
@@ -306,7 +323,10 @@ public final class StateMachine implements AutoCloseable {
         return done();
     }
 
-    /** Under our own rules the proposer counts them: no setting decides what an entry does. */
+    /**
+     * Returns the learner limit to enforce at apply time. In native mode the proposer enforces it,
+     * so that no local setting affects the outcome of an entry.
+     */
     private int learnersMax() {
         if (!compatibilityMode.isEtcdCompatible()) return Integer.MAX_VALUE;
         return etcdReleaseLine() == EtcdReleaseLine.V3_5
@@ -339,7 +359,7 @@ public final class StateMachine implements AutoCloseable {
                         position);
     }
 
-    /** Moves the position over an entry that changes nothing. */
+    /** Advances the applied position past an entry that changes nothing. */
     public void skip(LogPosition position) {
         IndexSnapshot current = snapshot;
         snapshot =
@@ -348,23 +368,28 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Keeps a small record of the caller, such as {@code confState}, in the batch of the next
-     * commit.
+     * Stores a small record for the caller, such as {@code confState}, as part of the next commit.
      *
-     * @param value belongs to the state machine from now on
+     * @param value owned by the state machine from now on
      */
     public void putMeta(String name, byte[] value) {
         components.meta().put(name, value, components.writer().batch());
     }
 
-    /** The record last put under the name, committed or not; null for none. Not to be changed. */
+    /**
+     * Returns the value last stored under a name, whether or not it is committed, or null. The
+     * array must not be modified.
+     */
     public byte[] meta(String name) {
         return components.meta().get(name);
     }
 
     /**
-     * Hands all effects since the last commit to the store, as one batch with the position. When it
-     * throws NoSpace the effects stay pending and the call may be repeated.
+     * Commits all changes since the previous commit to the store, in one batch with the applied
+     * position. If this throws {@link io.quorate.spi.storage.StorageException.NoSpaceException},
+     * the changes stay pending and the call may be retried.
+     *
+     * @return the future of {@link StateStore#commit}
      */
     public CompletableFuture<Void> commit(StateStore.Durability durability) {
         WriteTxn writer = components.writer();
@@ -384,50 +409,51 @@ public final class StateMachine implements AutoCloseable {
         return committed;
     }
 
-    /** Payload bytes that the next commit hands over. For the apply thread. */
+    /** Returns the payload size of the pending batch in bytes. Apply thread only. */
     public long uncommittedBytes() {
         return components.writer().batch().bytes();
     }
 
     /**
-     * Reads at the applied state.
+     * Reads a range from the applied state.
      *
-     * @throws EtcdException for a compacted or future revision
+     * @throws EtcdException if the revision is compacted or in the future
      */
     public RangeResult range(RangeQuery query) {
         return range(query, NEVER_CANCELED);
     }
 
     /**
-     * As {@link #range(RangeQuery)}, for a caller that may go away meanwhile (KV-24).
+     * Like {@link #range(RangeQuery)}, but cancelable.
      *
-     * @param canceled whether nobody waits for the answer any more; asked before each row, from the
-     *     calling thread
-     * @throws EtcdException CANCELED once it is abandoned
+     * @param canceled whether the request was canceled; polled on the calling thread before each
+     *     record
+     * @throws EtcdException CANCELED if the request was canceled
      */
     public RangeResult range(RangeQuery query, BooleanSupplier canceled) {
         return read((index, records) -> new ReadTxn(index, records).range(query), canceled);
     }
 
     /**
-     * Answers a question from the index at the applied state.
+     * Runs a query against the key index of the applied state.
      *
-     * @param query is asked anew when a compaction or a snapshot overtakes it
+     * @param query is run again if a compaction or a snapshot install invalidates it
      */
     public <T> T scan(Function<KeyScan, T> query) {
         return read((index, records) -> query.apply(new KeyScan(index, records)));
     }
 
-    /** One piece of a range that is read piece by piece: its count is that of the piece. */
+    /** Reads one page of a range. The count in the result covers only that page. */
     RangeResult page(RangeQuery query) {
         return read((index, records) -> new ReadTxn(index, records).page(query), NEVER_CANCELED);
     }
 
     /**
-     * Answers a transaction of ranges only, see {@link RequestValidator#isReadOnly}, at the applied
-     * state (TX-18, TX-22).
+     * Runs a read-only transaction (see {@link RequestValidator#isReadOnly}) against the applied
+     * state.
      *
-     * @throws EtcdException for a compacted or future revision
+     * @throws EtcdException if a revision is compacted or in the future
+     * @throws IllegalArgumentException if the transaction is not read-only
      */
     public Result.Txn txn(Command.Txn readOnly) {
         if (!RequestValidator.isReadOnly(readOnly)) {
@@ -441,7 +467,7 @@ public final class StateMachine implements AutoCloseable {
         });
     }
 
-    /** Refuses what {@link #txn} would, without reading the ranges. */
+    /** Throws the errors that {@link #txn} would throw, without reading the ranges. */
     void checkRevisions(Command.Txn readOnly) {
         read((index, records) -> {
             ReadTxn readTxn = new ReadTxn(index, records);
@@ -451,21 +477,22 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Starts a read in chunks at the applied state (KV-25). The query must have passed {@link
-     * RequestValidator#checkStream}.
+     * Starts a chunked read. The query must have passed {@link RequestValidator#checkStream}.
      *
-     * @param targetBytes about how large a chunk may get, 1 or more; {@code --max-request-bytes}
+     * @param targetBytes the approximate size of a chunk, at least 1; normally {@code
+     *     --max-request-bytes}
      */
     public RangeStream rangeStream(RangeQuery query, long targetBytes) {
         return new RangeStream(this, query, targetBytes);
     }
 
     /**
-     * Hashes the keys up to a revision, 0 for the current one. Reads all rows, unless the revision
-     * is one of the last that were compacted to: then the hash is known from that compaction, with
-     * the compact revision before it. Up to a negative revision there is nothing to hash.
+     * Hashes the key-value history up to a revision, or up to the current one if it is 0. This
+     * reads all records, unless the revision is that of a recent compaction: then the hash cached
+     * by that compaction is returned, with the previous compact revision. A negative revision gives
+     * the hash of no records.
      *
-     * @throws EtcdException for a compacted or future revision
+     * @throws EtcdException if the revision is compacted or in the future
      */
     public KvHash hashKv(long revision) {
         Optional<KvHash> cached = components.compactor().hashes().find(revision);
@@ -477,14 +504,14 @@ public final class StateMachine implements AutoCloseable {
         });
     }
 
-    /** The hashes known from the last compactions since the start, oldest first (SE-67). */
+    /** Returns the cached hashes of the most recent compactions since startup, oldest first. */
     public List<KvHash> compactionHashes() {
         return components.compactor().hashes().list();
     }
 
     /**
-     * Hashes all that was committed, not the keys alone (MA-11). Only for tests of a cluster at
-     * rest: the revision may be a later one than the hash covers.
+     * Hashes all committed keyspaces, for etcd's Hash RPC. The result is meaningful only for an
+     * idle cluster, because its revision may be later than the data that was hashed.
      */
     public StoreHash hash() {
         try (ReadView view = store.view()) {
@@ -501,57 +528,59 @@ public final class StateMachine implements AutoCloseable {
             try {
                 return seqLock.read(() -> readOnce(function, canceled));
             } catch (RecordReader.CompactedDuringReadException e) {
-                // A compaction came in between. Happens once for each compaction at most.
+                // Retry on the new snapshot. This happens at most once per compaction.
             }
         }
     }
 
     private <T> T readOnce(ReadFunction<T> function, BooleanSupplier canceled) {
-        // The newest compact revision is asked for again after what the read relies on.
+        // The reader checks the latest compact revision, not that of its own snapshot.
         try (RecordReader records =
                 new RecordReader(store, () -> snapshot.compactRevision(), canceled)) {
             return function.apply(snapshot, records);
         }
     }
 
-    /** Current revision, 1 for an empty store (SE-01). */
+    /** Returns the current revision, which is 1 for an empty store. */
     public long revision() {
         return snapshot.revision();
     }
 
-    /** Keys that are not deleted at the current revision. */
+    /** Returns the number of keys that exist at the current revision. */
     public long keyCount() {
         return snapshot.root().liveKeys;
     }
 
-    /** Last compacted revision, -1 before the first compaction. */
+    /** Returns the compact revision, or -1 before the first compaction. */
     public long compactRevision() {
         return snapshot.compactRevision();
     }
 
-    /** Whether {@link #compactStep} has something to do. For the apply thread. */
+    /** Returns whether {@link #compactStep} has work to do. Apply thread only. */
     public boolean isCompactionPending() {
         return components.compactor().isRunning();
     }
 
     /**
-     * Whether the next compaction was asked for before the running one is through: history comes in
-     * faster than it goes. For the apply thread.
+     * Returns whether another compaction was requested before the running one finished, which means
+     * that history accumulates faster than it is deleted. Apply thread only.
      */
     public boolean isCompactionBehind() {
         return components.compactor().isBehind();
     }
 
     /**
-     * Hashes and removes rows of the running compaction; they leave the store with the next commit.
-     * Takes time in proportion to {@code maxRecords}, whatever the number of keys.
+     * Hashes and deletes some records of the running compaction. The deletions are written by the
+     * next commit. The time taken is proportional to {@code maxRecords}, regardless of the number
+     * of keys.
      *
-     * @param maxRecords most rows to look at, 1 or more
-     * @return the report when this was the last step
+     * @param maxRecords the maximum number of records to process; at least 1
+     * @return the report, if this was the last step
      */
     public Optional<CompactionReport> compactStep(int maxRecords) {
         if (maxRecords < 1) {
-            throw new IllegalArgumentException("maxRows is " + maxRecords + ", below 1");
+            throw new IllegalArgumentException(
+                    "maxRecords must be at least 1, but is " + maxRecords);
         }
         Optional<CompactionReport> report =
                 components
@@ -566,44 +595,45 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Completes when the rows of the compaction to this revision are removed and the commit with
-     * the last of them is complete: durable if that was forced (KV-41). It fails with {@link
-     * io.quorate.spi.storage.StorageException.ClosedException} when the state machine closes first.
-     * For a revision that no applied compaction reached it waits for one that does.
+     * Returns a future that completes when the physical compaction to {@code revision} has finished
+     * and its last commit has completed. That commit is durable only if it was synced. If no
+     * compaction has reached the revision yet, the future waits for one. It fails with {@link
+     * io.quorate.spi.storage.StorageException.ClosedException} if the state machine is closed
+     * first.
      */
     public CompletableFuture<Void> whenCompacted(long revision) {
         return components.compactor().whenCompacted(revision);
     }
 
-    /** A lease as the log has it, applied or not yet committed; empty when there is none. */
+    /** Returns a lease in the applied state, or empty if it does not exist. */
     public Optional<Lease> lease(long id) {
         return components.leases().get(id);
     }
 
-    /** All leases, in no order. */
+    /** Returns all leases, in no particular order. */
     public List<Lease> leases() {
         return components.leases().all();
     }
 
     /**
-     * The keys attached to a lease, in order; empty when there is no such lease. The arrays are not
-     * to be changed.
+     * Returns the keys attached to a lease in ascending order, or an empty list if the lease does
+     * not exist. The arrays must not be modified.
      */
     public List<byte[]> leaseKeys(long id) {
         return components.leases().keys(id);
     }
 
-    /** The keys of the v2 API, to read from and to wait at; any thread. */
+    /** Returns the v2 store, for reads and watches. */
     public V2Store v2Store() {
         return v2Store.store();
     }
 
-    /** The watches of all changes; any thread. */
+    /** Returns the hub for watches on v3 keys. */
     public WatchHub watches() {
         return watches;
     }
 
-    /** The members, by id (unsigned). */
+    /** Returns the members, ordered by unsigned ID. */
     public List<Member> members() {
         return components.membership().members();
     }
@@ -617,25 +647,25 @@ public final class StateMachine implements AutoCloseable {
         return components.membership().membersAfter(changes, learnersMax());
     }
 
-    /** Whether there was a member of this id that was removed (RC-10). */
+    /** Returns whether a member with this ID has been removed. */
     public boolean isRemovedMember(long id) {
         return components.membership().isRemoved(id);
     }
 
-    /** The version that all members speak, such as {@code 3.7.0}; empty before it was agreed on. */
+    /** Returns the cluster version, such as {@code 3.7.0}, or empty if it has not been set yet. */
     public Optional<String> clusterVersion() {
         return components.membership().clusterVersion();
     }
 
-    /** The users and roles as the last command left them. */
+    /** Returns the users and roles as of the last applied command. */
     public AuthState auth() {
         return components.auth().state();
     }
 
     /**
-     * Refuses a caller who may not have such a transaction; for {@link #txn}.
+     * Checks a caller's permission for a read-only transaction, before {@link #txn}.
      *
-     * @throws EtcdException when the caller may not
+     * @throws EtcdException if the caller lacks permission
      */
     public void requirePermission(Caller caller, Command.Txn readOnly) {
         authorizer(caller).require(readOnly);
@@ -646,62 +676,61 @@ public final class StateMachine implements AutoCloseable {
         return new CommandAuthorizer(current.auth().state(), caller, current.leases()::keys);
     }
 
-    /** The alarms that are raised, by type, then by member. */
+    /** Returns the active alarms, ordered by type and then by member ID. */
     public List<Alarm> alarms() {
         return components.alarms().list();
     }
 
-    /** The downgrade that runs, if any. */
+    /** Returns the downgrade state. */
     public DowngradeInfo downgrade() {
         return components.downgrade().info();
     }
 
     /**
-     * Gives freed space back to the file system. Any thread; holds up commits, never reads.
+     * Returns unused space to the file system. May block commits, but never reads. Thread-safe.
      *
-     * @throws io.quorate.spi.storage.StorageException when the store cannot
+     * @throws io.quorate.spi.storage.StorageException if the store fails
      */
     public void defragment() {
         store.defragment();
     }
 
-    /**
-     * What the last commit left, all keyspaces at one position, whatever is applied later. The
-     * caller closes it.
-     */
+    /** Opens a view of all keyspaces as of the last commit. The caller must close it. */
     public ReadView view() {
         return store.view();
     }
 
-    /** Bytes allocated by the store. */
+    /** Returns the disk space that the store has allocated, in bytes. */
     public long sizeOnDisk() {
         return store.sizeOnDisk();
     }
 
-    /** Bytes of the store that hold live data. */
+    /** Returns the size of the store's live data in bytes. */
     public long sizeInUse() {
         return store.sizeInUse();
     }
 
     /**
-     * Starts to take in a whole state of another member; see {@link StateStore#beginInstall}. Any
-     * thread, while none is open. It ends with {@link #installSnapshot}, or when it is closed.
+     * Starts receiving a snapshot; see {@link StateStore#beginInstall}. Any thread may call this if
+     * no other installer is open. Pass the installer to {@link #installSnapshot} to complete the
+     * install, or close it to abort.
      */
     public SnapshotInstaller beginInstall(LogPosition position) {
         return store.beginInstall(position);
     }
 
     /**
-     * Puts the state that was fed to the install in the place of this one, durably. What was
-     * applied and not committed is lost. Reads wait meanwhile, about a second for each million
-     * rows; watches then go on behind what they have seen. For the apply thread.
+     * Durably replaces the state with the snapshot in an installer. Uncommitted changes are
+     * discarded. Reads block meanwhile, for about one second per million records. Watches then
+     * resume after the last revision that they received. Apply thread only.
      */
     public void installSnapshot(SnapshotInstaller installer) {
         watches.replaceState(() -> {
             installer.commit();
             reload();
         });
-        // Etcd's snapshot lacks the rules, and a start without them would replay by our own.
+        // An etcd snapshot lacks the compatibility mode. Persist it, or a restart would replay the
+        // log in native mode.
         if (compatibilityMode.isEtcdCompatible()) {
             IoThread.await(commit(StateStore.Durability.SYNC));
         }
@@ -720,7 +749,7 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
-    /** Forgets what was not committed, and ends all watches. The store stays open. */
+    /** Discards uncommitted changes and ends all watches. The store stays open. */
     @Override
     public void close() {
         components.compactor().close();

@@ -1,22 +1,24 @@
 package io.quorate.engine.state;
 
 /**
- * Sizes of a state machine.
+ * The cache sizes of a state machine. The two caches share their records, so the memory usage is
+ * that of the larger one.
  *
- * @param cacheBytes most bytes of recent rows kept in the heap for reads, 0 or more; rows that are
- *     not committed yet are kept whatever it says
- * @param historyBytes most bytes of recent events kept in the heap for watches that are a little
- *     behind, 0 or more; with the rows that both hold, the larger of the two counts
+ * @param cacheBytes the size limit for recent records cached for reads; at least 0. Uncommitted
+ *     records are always kept
+ * @param historyBytes the size limit for recent events cached for lagging watchers; at least 0
  */
 public record StateOptions(long cacheBytes, long historyBytes) {
     public static final StateOptions DEFAULT = new StateOptions(2L << 20, 2L << 20);
 
     public StateOptions {
         if (cacheBytes < 0) {
-            throw new IllegalArgumentException("cacheBytes is " + cacheBytes + ", below 0");
+            throw new IllegalArgumentException(
+                    "cacheBytes must not be negative, but is " + cacheBytes);
         }
         if (historyBytes < 0) {
-            throw new IllegalArgumentException("historyBytes is " + historyBytes + ", below 0");
+            throw new IllegalArgumentException(
+                    "historyBytes must not be negative, but is " + historyBytes);
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.quorate.engine.state;
 
 /**
- * A checksum of a whole store.
+ * A hash of all keyspaces, as returned by etcd's Hash RPC.
  *
- * @param hash CRC-32C, unsigned in 32 bits
- * @param revision the store's when it was computed
+ * @param hash an unsigned CRC-32C
+ * @param revision the store revision when it was computed
  */
 public record StoreHash(int hash, long revision) {}

@@ -13,9 +13,8 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * The hash of everything in the store (MA-11), reckoned as etcd does: CRC-32C over the name of each
- * keyspace, in order of the names, and its rows; left out are the marks that members need not agree
- * on.
+ * Computes the hash of the whole store as etcd does: a CRC-32C of each keyspace's name and records,
+ * in order of the names. Meta records that may differ between members are excluded.
  */
 final class StoreHasher {
     private static final Set<String> MEMBER_LOCAL_KEYS =

@@ -10,6 +10,7 @@ import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.ReadTxn;
 import io.quorate.engine.state.mvcc.RecordCache;
@@ -23,13 +24,15 @@ import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The one writer of keys: what a command changes goes into the newest index and into the batch that
- * the next commit takes. A command is checked wholly before its first change, so a refused one
- * leaves nothing behind. Used by the apply thread.
+ * The single writer of the MVCC store. It applies each command's changes to the key index, and adds
+ * them to the batch of the next commit. A command is fully validated before its first change, so a
+ * rejected command has no effect. Confined to the apply thread.
  */
 final class WriteTxn {
     private final StateStore store;
@@ -42,10 +45,10 @@ final class WriteTxn {
     private long revision;
     private long compactRevision;
 
-    /** Changes made by the running command: the next sub revision (TX-17). */
+    /** The number of changes that the current command has made so far. */
     private int nextSubRevision;
 
-    /** The same changes, for the watches. */
+    /** The watch events of the current command. */
     private final List<WatchEvent> events = new ArrayList<>();
 
     WriteTxn(
@@ -81,7 +84,7 @@ final class WriteTxn {
         return batch;
     }
 
-    /** The store took the batch. */
+    /** Signals that the store has accepted the batch, and starts a new one. */
     void committed() {
         batch = new WriteBatch();
         cache.committed();
@@ -117,7 +120,7 @@ final class WriteTxn {
         }
     }
 
-    /** The logical part of a compaction (KV-42, KV-43). */
+    /** Advances the compact revision. {@link Compactor} deletes the records later. */
     Result.Compact apply(Command.Compact compact) {
         if (compact.revision() <= compactRevision) throw EtcdError.COMPACTED.exception();
         if (compact.revision() > revision) throw EtcdError.FUTURE_REVISION.exception();
@@ -131,8 +134,8 @@ final class WriteTxn {
     }
 
     /**
-     * Deletes all keys of a lease in one revision, in order, so that all members give them the same
-     * place (SE-08).
+     * Revokes a lease and deletes its keys in one revision. The keys are sorted, so that all
+     * members assign the same sub revisions.
      */
     Result.Done apply(Command.LeaseRevoke revoke) {
         if (!leases.exists(revoke.id())) throw EtcdError.LEASE_NOT_FOUND.exception();
@@ -148,7 +151,7 @@ final class WriteTxn {
         return new Result.Done(revision);
     }
 
-    /** The revision after the changes made so far by the running command. */
+    /** Returns the revision, including the changes of the current command so far. */
     private long newRevision() {
         return nextSubRevision == 0 ? revision : revision + 1;
     }
@@ -162,11 +165,11 @@ final class WriteTxn {
     }
 
     private RecordReader newRecordReader() {
-        // Nobody but this thread moves the compact revision: its own reads are never overtaken.
+        // Only this thread advances the compact revision, so its own reads are never invalidated.
         return new RecordReader(store, () -> compactRevision, StateMachine.NEVER_CANCELED);
     }
 
-    /** What the running command sees: the state with its own changes (TX-16). */
+    /** Returns a read transaction that sees the current command's own writes. */
     private ReadTxn readTxn(RecordReader records) {
         return new ReadTxn(
                 new IndexSnapshot(index.root(), newRevision(), compactRevision, null), records);
@@ -209,7 +212,8 @@ final class WriteTxn {
         return new Result.Put(newRevision(), put.prevKv() ? old : null);
     }
 
-    private IndexEntry newVersion(byte[] requestKey, IndexEntry newest, byte[] value, long lease) {
+    private IndexEntry newVersion(
+            byte[] requestKey, @Nullable IndexEntry newest, byte[] value, long lease) {
         boolean exists = newest != null && !newest.tombstone();
         byte[] key = newest == null ? requestKey : newest.key;
         long mainRevision = revision + 1;
@@ -250,7 +254,10 @@ final class WriteTxn {
                                         entry.key, revision + 1, nextSubRevision, newest, record)));
     }
 
-    /** Queues a new version for the store; it has its place among the changes of the command. */
+    /**
+     * Adds a new version to the batch, the cache and the watch events, and advances the sub
+     * revision.
+     */
     private IndexEntry addVersion(IndexEntry entry) {
         batch.put(Keyspaces.KEY, RevisionKey.of(entry), entry.record());
         cache.add(entry);

@@ -5,7 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Writes requests and answers with all they hold, so that two of them compare as text. */
+/**
+ * Formats requests and results recursively, including the content of byte arrays, so that they can
+ * be compared as strings.
+ */
 public final class DeepToString {
     private DeepToString() {}
 

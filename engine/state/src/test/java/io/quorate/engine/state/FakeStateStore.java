@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A store in the heap. A view freezes the maps as they are; the next commit then copies what it
- * changes. Can refuse a commit, and can go back to its last forced state as after a power loss.
+ * An in-memory state store for tests. Views share its maps, and each commit copies the maps that it
+ * changes. It can simulate a full disk and a power loss.
  */
 public final class FakeStateStore implements StateStore {
     private Map<Keyspace, NavigableMap<byte[], byte[]>> live = new HashMap<>();
@@ -31,7 +31,7 @@ public final class FakeStateStore implements StateStore {
     private boolean syncsFail;
     private final AtomicInteger openViews = new AtomicInteger();
 
-    /** The store after a crash: what was forced, and nothing else. */
+    /** Returns the store as it would be after a power loss, with only the synced commits. */
     synchronized FakeStateStore crash() {
         FakeStateStore after = new FakeStateStore();
         after.live = new HashMap<>(durable);
@@ -45,7 +45,7 @@ public final class FakeStateStore implements StateStore {
         full = fail;
     }
 
-    /** Forces take their commits and then find no space. */
+    /** Makes synced commits fail with a full disk after they have become visible. */
     public synchronized void failSyncs(boolean fail) {
         syncsFail = fail;
     }
@@ -54,7 +54,7 @@ public final class FakeStateStore implements StateStore {
         return openViews.get();
     }
 
-    /** Rows of a keyspace. */
+    /** Returns the number of records in a keyspace. */
     public synchronized int recordCount(Keyspace keyspace) {
         return live.getOrDefault(keyspace, new TreeMap<>()).size();
     }
@@ -72,9 +72,9 @@ public final class FakeStateStore implements StateStore {
     @Override
     public synchronized CompletableFuture<Void> commit(
             WriteBatch batch, LogPosition position, Durability durability) {
-        if (full) throw new StorageException.NoSpaceException("the fake is full", null);
+        if (full) throw new StorageException.NoSpaceException("simulated full disk", null);
         if (position.index() < applied.index()) {
-            throw new IllegalArgumentException("index decreases");
+            throw new IllegalArgumentException("the index decreased");
         }
         Map<Keyspace, NavigableMap<byte[], byte[]>> next = new HashMap<>(live);
         Map<Keyspace, NavigableMap<byte[], byte[]>> copied = new HashMap<>();
@@ -83,7 +83,7 @@ public final class FakeStateStore implements StateStore {
         applied = position;
         if (durability == Durability.SYNC && syncsFail) {
             return CompletableFuture.failedFuture(
-                    new StorageException.NoSpaceException("the fake is full", null));
+                    new StorageException.NoSpaceException("simulated full disk", null));
         }
         if (durability == Durability.SYNC) {
             durable = live;
@@ -178,7 +178,7 @@ public final class FakeStateStore implements StateStore {
         }
 
         private NavigableMap<byte[], byte[]> map(Keyspace keyspace) {
-            if (closed) throw new StorageException.ClosedException("the view");
+            if (closed) throw new StorageException.ClosedException("read view");
             NavigableMap<byte[], byte[]> map = maps.get(keyspace);
             return map == null ? new TreeMap<>(Arrays::compareUnsigned) : map;
         }

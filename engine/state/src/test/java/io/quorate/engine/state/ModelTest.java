@@ -31,10 +31,12 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * Random commands and reads against {@link ReferenceModel}, which keeps all versions of each key in
- * a list and knows no cleverness. Every answer is compared. Commits, crashes and compaction steps
- * come at random points. A failure prints its seed; {@code -Dquorate.state.seed=N} replays it,
- * {@code -Dquorate.state.steps=N} makes it longer.
+ * Model-based test: runs random commands and reads against both the state machine and an {@link
+ * ReferenceModel}, and compares every result. Commits, crashes and compaction steps occur at random
+ * points.
+ *
+ * <p>A failure prints its seed. Use {@code -Dquorate.state.seed=N} to replay it, and {@code
+ * -Dquorate.state.steps=N} for a longer run.
  */
 class ModelTest {
     private static final int STEPS = Integer.getInteger("quorate.state.steps", 2000);
@@ -52,7 +54,7 @@ class ModelTest {
     private StateMachine state;
     private ReferenceModel model;
 
-    /** All commands, that of index 1 first: what the store lost in a crash is applied again. */
+    /** All commands, starting at index 1, for replay after a crash. */
     private final List<Command> log = new ArrayList<>();
 
     @AfterEach
@@ -98,7 +100,7 @@ class ModelTest {
             commit(Durability.LAZY);
         }
         commit(Durability.SYNC);
-        assertEquals(model.recordCount(), recordCount(), "rows after the compaction");
+        assertEquals(model.recordCount(), recordCount(), "records after compaction");
         if (store instanceof FakeStateStore fake) assertEquals(0, fake.openViews());
         state.close();
         store.close();
@@ -169,7 +171,10 @@ class ModelTest {
         assertEquals(log.size(), store.applied().index());
     }
 
-    /** Loses what was not committed, and more on some backends, and applies the log again. */
+    /**
+     * Simulates a crash, which loses uncommitted changes and on some backends unsynced ones, and
+     * replays the log.
+     */
     private void crash() {
         state.close();
         store = backend.crash(store, runDirectory, background);
@@ -183,7 +188,7 @@ class ModelTest {
     }
 
     private void open() {
-        // Next to nothing fits in the cache, so that reads go to the store as well.
+        // Use tiny caches, so that reads also go to the store.
         state =
                 StateMachine.open(
                         store, new StateOptions(random.nextInt(2000), random.nextInt(2000)));

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Requests over a few keys, so that they meet; good ones and bad ones. */
+/** Generates valid and invalid requests over a small set of keys, so that they often conflict. */
 final class RandomRequests {
     private final Random random;
 
@@ -18,7 +18,7 @@ final class RandomRequests {
         this.random = random;
     }
 
-    /** A command that passes the checks done before proposing. */
+    /** Returns a command that passes the validation before a proposal. */
     Command command(ReferenceModel model) {
         int roll = random.nextInt(100);
         if (roll < 44) return checkedPut();
@@ -40,7 +40,7 @@ final class RandomRequests {
         };
     }
 
-    /** One of a few, or none. */
+    /** Returns one of a few lease IDs, or 0. */
     private long lease() {
         long[] ids = {1, 2, Long.MAX_VALUE, -4, 3, 0};
         return ids[random.nextInt(ids.length)];
@@ -64,7 +64,7 @@ final class RandomRequests {
                 RequestValidator.check(put);
                 return put;
             } catch (EtcdException e) {
-                // Another one, then.
+                // Invalid; generate another.
             }
         }
     }
@@ -76,7 +76,7 @@ final class RandomRequests {
                 RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
                 return txn;
             } catch (EtcdException e) {
-                // Another one, then.
+                // Invalid; generate another.
             }
         }
     }
@@ -101,7 +101,10 @@ final class RandomRequests {
                 revisionFilter(model));
     }
 
-    /** Mostly readable, sometimes compacted, in the future, or below zero. */
+    /**
+     * Returns a revision that is usually readable, but sometimes compacted, in the future, or
+     * negative.
+     */
     long revision(ReferenceModel model) {
         int roll = random.nextInt(20);
         if (roll == 0) return model.revision() + 1;

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
 
-/** A read in chunks. */
+/** Tests chunked range reads. */
 class RangeStreamTest {
     private static final int KEYS = 100;
 
@@ -56,7 +56,7 @@ class RangeStreamTest {
     @Tag("KV-26")
     void chunkSizeStartsAtTenAndAdaptsToTarget() {
         assertEquals(List.of(10, 20, 40, 30), sizes(read(all(), 1 << 20)));
-        // 2500 bytes are about 19 of these keys: 20 are near enough.
+        // The target holds about 19 of these keys, so a limit of 20 is close enough to stay.
         assertEquals(List.of(10, 20, 20, 20, 20, 10), sizes(read(all(), 2600)));
         List<Integer> tiny = sizes(read(all(), 1));
         assertEquals(List.of(10, 5, 2, 1, 1), tiny.subList(0, 5));

@@ -25,13 +25,13 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * What the state machine must answer, in the plainest way: one list of all rows, looked through
- * from its start for everything. Compaction is done at once.
+ * A naive reference implementation of the state machine. It keeps all records in one list, which
+ * every operation scans, and compacts immediately.
  */
 final class ReferenceModel {
     private List<StoredRecord> records = new ArrayList<>();
 
-    /** TTL and checkpointed rest by id. */
+    /** Indexed by lease ID. */
     private final TreeMap<Long, Lease> leases = new TreeMap<>();
 
     private final TreeMap<Long, KvHash> compactionHashes = new TreeMap<>();
@@ -328,7 +328,7 @@ final class ReferenceModel {
         return new Result.Compact(revision);
     }
 
-    /** The newest row of each key at or before a revision. */
+    /** Returns the newest record of each key at or before a revision. */
     private Set<StoredRecord> newest(long atRevision) {
         TreeMap<byte[], StoredRecord> newest = new TreeMap<>(Arrays::compareUnsigned);
         for (StoredRecord entry : records) {
@@ -348,7 +348,7 @@ final class ReferenceModel {
         return hash(atRevision, keep);
     }
 
-    /** The one that was taken when this revision was compacted to. */
+    /** Returns the hash that was computed by the compaction to this revision. */
     KvHash compactionHash(long atRevision) {
         KvHash cached = compactionHashes.get(atRevision);
         return new KvHash(cached.hash(), cached.compactRevision(), atRevision, revision);

@@ -6,7 +6,7 @@ import io.quorate.engine.state.model.RangeQuery;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Short ways to write requests in tests. */
+/** Concise factory methods for requests in tests. */
 public final class Requests {
     public static final byte[] NONE = new byte[0];
     public static final byte[] TO_END = {0};
@@ -81,7 +81,7 @@ public final class Requests {
         return range("\0", "\0");
     }
 
-    /** A range query under construction. */
+    /** A builder for {@link RangeQuery}. */
     public static final class QueryBuilder {
         private byte[] key = NONE;
         private byte[] end = NONE;

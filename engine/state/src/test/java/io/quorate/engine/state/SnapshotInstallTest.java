@@ -52,8 +52,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A state that another one takes the place of, again and again, under reads and watches. Each
- * command puts the same value, its own number, to ten keys.
+ * Installs snapshots repeatedly while reads and watches are running. Each write sets ten keys to
+ * the revision that it creates.
  */
 @Timeout(120)
 class SnapshotInstallTest {
@@ -61,7 +61,7 @@ class SnapshotInstallTest {
     private static final int ROUNDS = Integer.getInteger("quorate.state.replacements", 40);
     private static final int KEYS = 10;
 
-    /** Nothing committed stays in the heap, so that readers need the store all the time. */
+    /** Caching is disabled, so that readers always use the store. */
     private static final StateOptions NO_CACHE = new StateOptions(0, 0);
 
     @TempDir private Path directory;
@@ -117,7 +117,7 @@ class SnapshotInstallTest {
                 if (random.nextInt(3) == 0) follower.commit(Durability.LAZY).join();
                 compactSteps(follower, random);
             }
-            // The one behind misses some, and may have changes that it did not commit.
+            // The follower misses some commands, and may have uncommitted changes.
             long lastMissedIndex = index + 1 + random.nextInt(30);
             while (index < lastMissedIndex) {
                 leader.apply(command(++index, leader, random), new LogPosition(index, 1));
@@ -144,7 +144,7 @@ class SnapshotInstallTest {
         }
         if (random.nextInt(15) == 0) return new Command.LeaseGrant(index, 1000);
         List<Command.Op> puts = new ArrayList<>();
-        // The number of the revision that this command makes.
+        // The revision that this command creates.
         String value = String.valueOf(state.revision() + 1);
         for (int i = 0; i < KEYS; i++) puts.add(op(put("k" + i, value)));
         return txn(List.of(), puts, List.of());
@@ -166,7 +166,7 @@ class SnapshotInstallTest {
         long last = 0;
         while (!finished) {
             long currentRevision = state.revision();
-            assertTrue(currentRevision >= last, "the revision went back");
+            assertTrue(currentRevision >= last, "the revision decreased");
             last = currentRevision;
             long requestedRevision =
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(30));
@@ -175,7 +175,7 @@ class SnapshotInstallTest {
                 else readAll(state, requestedRevision, currentRevision);
             } catch (EtcdException e) {
                 assertEquals(EtcdError.COMPACTED, e.error());
-                assertTrue(requestedRevision > 0, "a read of the current revision was refused");
+                assertTrue(requestedRevision > 0, "a read at the current revision was rejected");
             }
         }
         return null;
@@ -192,10 +192,10 @@ class SnapshotInstallTest {
         }
     }
 
-    /** Sees every revision that is not compacted, once, with the value before it. */
+    /** Verifies that every uncompacted revision arrives exactly once, with its previous values. */
     private Void watch(WatchStream stream, Semaphore available)
             throws InterruptedException, TimeoutException {
-        // The first revision is the empty store's.
+        // Revision 1 is the empty store.
         long next = 2;
         create(stream, next);
         while (true) {
@@ -203,7 +203,7 @@ class SnapshotInstallTest {
             if (message == null) {
                 if (finished) return null;
                 if (!available.tryAcquire(1, TimeUnit.MINUTES)) {
-                    throw new TimeoutException("no news");
+                    throw new TimeoutException("no watch message arrived");
                 }
             } else if (message instanceof WatchMessage.Compacted(long id, long compacted)) {
                 assertTrue(compacted >= next, "compacted to " + compacted + " before " + next);

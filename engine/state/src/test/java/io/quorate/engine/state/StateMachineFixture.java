@@ -15,7 +15,7 @@ import io.quorate.spi.storage.StateStore.Durability;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** One state machine over a fake store, with a log index that counts by itself. */
+/** A state machine on a fake store, which assigns log positions automatically. */
 public final class StateMachineFixture implements AutoCloseable {
     public FakeStateStore store = new FakeStateStore();
     public StateMachine state = StateMachine.open(store);
@@ -56,7 +56,7 @@ public final class StateMachineFixture implements AutoCloseable {
                 .collect(Collectors.joining(" "));
     }
 
-    /** What is there, as {@code key=value} in order. */
+    /** Returns all keys at a revision as space-separated {@code key=value} pairs. */
     public String content(long revision) {
         return range(Requests.all().at(revision)).kvs().stream()
                 .map(kv -> Requests.text(kv.key()) + "=" + Requests.text(kv.value()))
@@ -67,7 +67,7 @@ public final class StateMachineFixture implements AutoCloseable {
         state.commit(Durability.SYNC).join();
     }
 
-    /** Removes all that compaction may remove, in small steps, and commits each. */
+    /** Runs the pending compaction to completion in small steps, with a commit after each. */
     public void finishCompaction() {
         while (state.isCompactionPending()) {
             state.compactStep(3);

@@ -14,13 +14,13 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Executor;
 
-/** The stores that random tests run on. */
+/** The state stores that randomized tests run on. */
 public enum TestBackend {
-    /** Comes back from a crash with what was forced and nothing else. */
+    /** A crash loses all commits after the last sync. */
     FAKE,
-    /** Comes back with all commits. */
+    /** A crash loses no commits. */
     MEMORY,
-    /** Comes back with what was forced, and maybe more. */
+    /** A crash keeps all synced commits, and possibly more. */
     FILE;
 
     public StateStore open(Path directory, Executor background) {
@@ -49,7 +49,7 @@ public enum TestBackend {
     private record Env(Path directory, FileIo io, Executor background) implements StorageEnv {
         @Override
         public Settings settings() {
-            return new Settings("the store of a test", Map.of());
+            return new Settings("test store", Map.of());
         }
 
         @Override

@@ -1,13 +1,15 @@
 package io.quorate.engine.v2store;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.function.BiConsumer;
 
 /**
- * The nodes of a directory by name, in the order of the names in UTF-8: an AVL tree that never
- * changes. A change makes another one, which shares all but one path with it.
+ * The children of a directory, sorted by the UTF-8 bytes of their names. It is a persistent AVL
+ * tree: each update returns a new map that shares all but one path with the old one. Immutable.
  */
 public final class ChildMap {
-    /** Those of an empty directory. */
+    /** The map without children. */
     public static final ChildMap EMPTY = new ChildMap(null, null, null, null);
 
     private final ChildMap left;
@@ -16,7 +18,7 @@ public final class ChildMap {
     private final ChildMap right;
     private final int height;
 
-    private ChildMap(ChildMap left, String name, V2Node node, ChildMap right) {
+    private ChildMap(ChildMap left, @Nullable String name, V2Node node, ChildMap right) {
         this.left = left;
         this.name = name;
         this.node = node;
@@ -24,12 +26,12 @@ public final class ChildMap {
         this.height = name == null ? 0 : 1 + Math.max(left.height, right.height);
     }
 
-    /** Whether there is none. */
+    /** Returns whether there are no children. */
     public boolean isEmpty() {
         return this == EMPTY;
     }
 
-    /** The node of this name, or null. */
+    /** Returns the child with the given name, or null if there is none. */
     public V2Node get(String childName) {
         ChildMap current = this;
         while (current != EMPTY) {
@@ -42,7 +44,7 @@ public final class ChildMap {
         return null;
     }
 
-    /** Visits all of them in order. */
+    /** Visits all children in order of their names. */
     public void forEach(BiConsumer<String, V2Node> visitor) {
         if (this != EMPTY) {
             left.forEach(visitor);
@@ -51,7 +53,7 @@ public final class ChildMap {
         }
     }
 
-    /** These, with this node in the place of the one of its name, if there was one. */
+    /** Returns a map in which a child has been added or replaced. */
     ChildMap with(String childName, V2Node child) {
         if (this == EMPTY) {
             return new ChildMap(EMPTY, childName, child, EMPTY);
@@ -65,7 +67,7 @@ public final class ChildMap {
                 : rebalance(left, name, node, right.with(childName, child));
     }
 
-    /** These but for one, which may be missing. */
+    /** Returns a map without the named child, which need not be present. */
     ChildMap without(String childName) {
         if (this == EMPTY) {
             return this;
@@ -87,7 +89,7 @@ public final class ChildMap {
         return rebalance(left, successor.name, successor.node, right.without(successor.name));
     }
 
-    /** The two sides differ by 2 in height at most. */
+    /** Joins two subtrees whose heights differ by at most 2, and rotates if necessary. */
     private static ChildMap rebalance(ChildMap left, String name, V2Node node, ChildMap right) {
         if (left.height > right.height + 1) {
             if (left.left.height >= left.right.height) {
@@ -122,14 +124,16 @@ public final class ChildMap {
         return new ChildMap(left, name, node, right);
     }
 
-    /** Order of the UTF-8 bytes, which is that of code points and not that of chars. */
+    /**
+     * Compares names in UTF-8 byte order, which is code point order and differs from UTF-16 order.
+     */
     private static int compare(String a, String b) {
         int length = Math.min(a.length(), b.length());
         for (int i = 0; i < length; i++) {
             char x = a.charAt(i);
             char y = b.charAt(i);
             if (x != y) {
-                // Half of a code point above all that fit in one char.
+                // A surrogate belongs to a code point that is greater than any single char.
                 boolean surrogate = Character.isSurrogate(x);
                 return surrogate == Character.isSurrogate(y) ? x - y : surrogate ? 1 : -1;
             }

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * All nodes, with what follows from them: their sum, and which ends first. For the thread that
- * changes them; a root that it has handed out never changes.
+ * The nodes of a v2 store, with their running hash and their expiry queue. Confined to the writing
+ * thread, but every root that it returns is immutable.
  */
 final class NodeTree {
     private static final Comparator<Expiry> EARLIEST_FIRST =
@@ -20,12 +20,12 @@ final class NodeTree {
     private V2Node.Directory root = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
     private long hash;
 
-    /** Of the nodes that have one. */
+    /** The nodes that have a TTL, ordered by expiry time. */
     private final TreeSet<Expiry> expiries = new TreeSet<>(EARLIEST_FIRST);
 
     private record Expiry(long time, String path) {}
 
-    /** Those of a new tree. */
+    /** Creates the nodes of an empty store. */
     NodeTree() {
         put(
                 V2Store.KEYS_ROOT,
@@ -38,17 +38,20 @@ final class NodeTree {
         return root;
     }
 
-    /** The sum of the hashes of all nodes. */
+    /** Returns the sum of the hashes of all nodes. */
     long hash() {
         return hash;
     }
 
-    /** When the next node ends; {@link Long#MAX_VALUE} for never. */
+    /** Returns the earliest expiry time, or {@link Long#MAX_VALUE} if no node has a TTL. */
     long nextExpiry() {
         return expiries.isEmpty() ? Long.MAX_VALUE : expiries.getFirst().time;
     }
 
-    /** The path of the node that ended first, if one has by that time. */
+    /**
+     * Returns the path of the node with the earliest expiry time, if it has expired by {@code
+     * time}.
+     */
     Optional<String> firstExpired(long time) {
         return expiries.isEmpty() || nextExpiry() > time
                 ? Optional.empty()
@@ -56,11 +59,10 @@ final class NodeTree {
     }
 
     /**
-     * Puts a node at a path, in the place of what is there. Directories that are missing on the way
-     * are made.
+     * Adds or replaces a node, and creates missing parent directories.
      *
-     * @param path through no file
-     * @param index of the change
+     * @param path must not lead through a file
+     * @param index the index of the event
      */
     void put(String path, V2Node node, long index, V2RecordSink sink) {
         List<V2Node.Directory> ancestors = new ArrayList<>();
@@ -95,9 +97,9 @@ final class NodeTree {
     }
 
     /**
-     * Removes a node with all that is below it.
+     * Removes a node and all its descendants.
      *
-     * @param node that is there
+     * @param node the node at {@code path}
      */
     void remove(String path, V2Node node, V2RecordSink sink) {
         walk(
@@ -118,7 +120,10 @@ final class NodeTree {
         copyPath(ancestors, names, null);
     }
 
-    /** Makes the directories on the way anew, from the last to the root. */
+    /**
+     * Rebuilds the ancestors from the parent up to the root, with the node replaced, or removed if
+     * it is null.
+     */
     private void copyPath(List<V2Node.Directory> ancestors, List<String> names, V2Node node) {
         V2Node child = node;
         for (int i = ancestors.size() - 1; i >= 0; i--) {
@@ -151,7 +156,7 @@ final class NodeTree {
         }
     }
 
-    /** Visits a node and all below it, however deep they are. */
+    /** Visits a node and all its descendants, without recursion. */
     static void walk(String path, V2Node node, BiConsumer<String, V2Node> visitor) {
         record Visit(String path, V2Node node) {}
         Deque<Visit> stack = new ArrayDeque<>();

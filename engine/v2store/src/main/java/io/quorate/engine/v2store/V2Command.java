@@ -3,38 +3,43 @@ package io.quorate.engine.v2store;
 import java.util.Optional;
 
 /**
- * A change of the tree. Its effect depends on the tree and on nothing else: all times come with it.
- * They are nanoseconds since 1970 in UTC; a text is never null.
+ * A command that modifies the v2 store. It carries all timestamps that it needs, so its effect
+ * depends only on the store's content. Times are in nanoseconds since the epoch, and strings are
+ * never null.
  */
 public sealed interface V2Command {
-    /** When it was asked for. What an event tells of a remaining life counts from here. */
+    /**
+     * Returns the time of the request. The remaining TTLs in its event are relative to this time.
+     */
     long time();
 
     /**
-     * Puts a node in the place of a file or of nothing.
+     * Creates a node, or replaces an existing file.
      *
-     * @param directory whether to make a directory, which has no value
-     * @param expires the end of its life; 0 for none
-     * @param refresh keeps the value, and tells no watch
+     * @param directory whether to create a directory, which has no value
+     * @param expires the expiry time, or 0 for none
+     * @param refresh whether to update only the TTL, which keeps the value and does not notify
+     *     watchers
      */
     record Set(
             String path, String value, boolean directory, long expires, boolean refresh, long time)
             implements V2Command {}
 
     /**
-     * Makes a node where there is none.
+     * Creates a node that does not exist yet.
      *
-     * @param inOrder makes it below the path, under a name that sorts behind all earlier ones
+     * @param inOrder whether to create it as a child of {@code path}, with a generated name that
+     *     sorts after all earlier generated names
      */
     record Create(
             String path, String value, boolean directory, boolean inOrder, long expires, long time)
             implements V2Command {}
 
-    /** Gives a file another value and another end; a directory only the latter. */
+    /** Updates the value and expiry time of a file, or the expiry time of a directory. */
     record Update(String path, String value, long expires, boolean refresh, long time)
             implements V2Command {}
 
-    /** As an update of a file, if it is as expected. */
+    /** Updates a file if it meets the precondition. */
     record CompareAndSwap(
             String path,
             Precondition precondition,
@@ -45,26 +50,26 @@ public sealed interface V2Command {
             implements V2Command {}
 
     /**
-     * Removes a node.
+     * Deletes a node.
      *
-     * @param directory whether it may be an empty directory
-     * @param recursive whether it may be any directory
+     * @param directory whether the node may be an empty directory
+     * @param recursive whether the node may be any directory
      */
     record Delete(String path, boolean directory, boolean recursive, long time)
             implements V2Command {}
 
-    /** Removes a file, if it is as expected. */
+    /** Deletes a file if it meets the precondition. */
     record CompareAndDelete(String path, Precondition precondition, long time)
             implements V2Command {}
 
-    /** Removes all nodes whose end has come by that time. */
+    /** Deletes all nodes that have expired by {@code time}. */
     record Expire(long time) implements V2Command {}
 
     /**
-     * What a file must be like.
+     * The {@code prevValue} and {@code prevIndex} conditions of a request.
      *
-     * @param value its value; empty for any
-     * @param index of its last change, unsigned; 0 for any
+     * @param value the required value, or empty for any
+     * @param index the required unsigned modified index, or 0 for any
      */
     record Precondition(String value, long index) {
         public static final Precondition NONE = new Precondition("", 0);
@@ -75,10 +80,10 @@ public sealed interface V2Command {
     }
 
     /**
-     * What a PUT means.
+     * Returns the command for an HTTP PUT request.
      *
-     * @param prevExist whether there must be a node, or must not; empty for either
-     * @param precondition of the file that is there
+     * @param prevExist whether the node must or must not exist; empty if either is acceptable
+     * @param precondition the condition on the existing file
      */
     static V2Command put(
             String path,
@@ -100,7 +105,7 @@ public sealed interface V2Command {
                 : new Set(path, value, directory, expires, refresh, time);
     }
 
-    /** What a DELETE means. */
+    /** Returns the command for an HTTP DELETE request. */
     static V2Command delete(
             String path,
             boolean directory,

@@ -1,20 +1,20 @@
 package io.quorate.engine.v2store;
 
-/**
- * What stands at a path. Never changes. Times are nanoseconds since 1970 in UTC, indexes those of
- * the tree.
- */
+/** An immutable file or directory in the v2 store. */
 public sealed interface V2Node {
-    /** The end of its life, by the clock of its writer; 0 for none. */
+    /**
+     * Returns the expiry time in nanoseconds since the epoch, by the proposer's clock, or 0 if the
+     * node has no TTL.
+     */
     long expires();
 
-    /** Index of the last change. */
+    /** Returns the store index of the last modification. */
     long modifiedIndex();
 
-    /** Index at which it was made. */
+    /** Returns the store index at which the node was created. */
     long createdIndex();
 
-    /** As it is, but for its children: what an event tells of a node. */
+    /** Returns this node without its children, as it appears in an event. */
     V2Node withoutChildren();
 
     /** A node with a value. */
@@ -26,7 +26,7 @@ public sealed interface V2Node {
         }
     }
 
-    /** A node with nodes below it. Their changes leave its own indexes as they are. */
+    /** A node with children. Changes to the children do not affect the directory's own indexes. */
     record Directory(ChildMap children, long expires, long modifiedIndex, long createdIndex)
             implements V2Node {
         Directory withChildren(ChildMap newChildren) {

@@ -1,11 +1,13 @@
 package io.quorate.engine.v2store;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** Receives the nodes of a depth-first traversal, siblings in order of name. */
+/** Receives the nodes of a depth-first traversal. Siblings are visited in order of their names. */
 public interface V2NodeVisitor {
     /**
      * Visits a node before its children.
@@ -22,8 +24,8 @@ public interface V2NodeVisitor {
      * tree, and must not be able to overflow the stack.
      */
     default void traverse(String path, V2Node.Directory directory) {
-        // A step without a name leaves its node.
-        record Step(String parent, String name, V2Node node) {}
+        // A step without a name stands for the call to leave().
+        record Step(String parent, @Nullable String name, V2Node node) {}
         Deque<Step> pending = new ArrayDeque<>();
         List<Step> children = new ArrayList<>();
         directory.children().forEach((name, node) -> pending.addLast(new Step(path, name, node)));

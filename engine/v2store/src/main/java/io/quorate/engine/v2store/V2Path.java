@@ -3,7 +3,10 @@ package io.quorate.engine.v2store;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Paths: names with a slash before each; the root is a slash alone. */
+/**
+ * Utilities for v2 store paths. Each segment is preceded by a slash, and the root is a single
+ * slash.
+ */
 public final class V2Path {
     public static final String ROOT = "/";
 
@@ -18,7 +21,7 @@ public final class V2Path {
 
     private V2Path() {}
 
-    /** The shortest path of the same meaning: no empty name, no {@code .}, no {@code ..}. */
+    /** Normalizes a path by resolving {@code .} and {@code ..} and removing empty segments. */
     public static String clean(String path) {
         if (isClean(path)) return path;
         Deque<String> names = new ArrayDeque<>();
@@ -32,7 +35,9 @@ public final class V2Path {
         return ROOT + String.join("/", names);
     }
 
-    /** Whether no name is empty or begins with a dot, as in nearly all paths. */
+    /**
+     * Fast path: returns whether the path is absolute and no segment is empty or starts with a dot.
+     */
     private static boolean isClean(String path) {
         for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
             if (slash + 1 == path.length()) return false;
@@ -42,23 +47,23 @@ public final class V2Path {
         return path.startsWith(ROOT);
     }
 
-    /** The path of a child. */
+    /** Returns the path of a directory's child. */
     public static String child(String directory, String name) {
         return directory.equals(ROOT) ? ROOT + name : directory + "/" + name;
     }
 
-    /** Whether a directory does not list a node of this name. */
+    /** Returns whether a node with this name is omitted from directory listings. */
     public static boolean isHidden(String name) {
         return name.startsWith("_");
     }
 
-    /** Whether a node is hidden from a look at a path above it. */
+    /** Returns whether a path has a hidden segment below {@code ancestor}. */
     static boolean isHidden(String ancestor, String path) {
         return path.length() > ancestor.length()
                 && path.indexOf("/_", ancestor.equals(ROOT) ? 0 : ancestor.length()) >= 0;
     }
 
-    /** Whether a path lies below a directory. */
+    /** Returns whether a path is below a directory. */
     static boolean isDescendant(String path, String directory) {
         return path.startsWith(directory.equals(ROOT) ? ROOT : directory + "/");
     }

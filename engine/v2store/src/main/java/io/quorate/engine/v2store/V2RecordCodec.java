@@ -1,5 +1,7 @@
 package io.quorate.engine.v2store;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -8,16 +10,17 @@ import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
- * Rows of the tree. Numbers are big-endian; a text is its length in 4 bytes and its UTF-8.
+ * The record formats of the v2 store. Numbers are big-endian, and a string is a 4-byte length
+ * followed by UTF-8.
  *
  * <pre>
- * node:   kind (1), expires (8), modified (8), created (8), path if the key is none, value to the end
- * event:  action (1), silent (1), time (8), index (8), sum (8), path, node now, node before
+ * node:   kind (1), expires (8), modified (8), created (8), path if not in the key, value (rest)
+ * event:  action (1), silent (1), time (8), index (8), hash (8), path, node, previous node
  * </pre>
  *
- * A node inside an event is a row with its length before it, 0 for none. The key of a node is its
- * path; that of a longer one is a digest, which sorts behind all paths. The key of an event is its
- * place among those that are kept.
+ * <p>A node within an event is a length-prefixed node record, with length 0 if it is absent. The
+ * key of a node is its path. For a long path it is a digest instead, which sorts after all paths.
+ * The key of an event is its slot in the history's ring buffer.
  */
 final class V2RecordCodec {
     private static final byte FILE = 1;
@@ -25,7 +28,9 @@ final class V2RecordCodec {
     private static final int NODE_BYTES = 1 + 3 * Long.BYTES + Integer.BYTES;
     private static final int EVENT_BYTES = 2 + 3 * Long.BYTES + 3 * Integer.BYTES;
 
-    /** Storage plugins promise no more than some KiB. */
+    /**
+     * Longer paths are hashed, because storage plugins need to support only keys of limited size.
+     */
     private static final int MAX_PATH_KEY_BYTES = 1000;
 
     private static final byte DIGEST_KEY_PREFIX = (byte) 0xff;
@@ -34,10 +39,10 @@ final class V2RecordCodec {
 
     private V2RecordCodec() {}
 
-    /** A node as its row tells it. */
+    /** A decoded node record. */
     record NodeRecord(String path, V2Node node) {}
 
-    /** An event as its row tells it, with the sum of all nodes after it. */
+    /** A decoded event record, with the hash of all nodes after the event. */
     record EventRecord(V2StoreEvent event, long nodesHash) {}
 
     static byte[] key(String path) {
@@ -53,7 +58,7 @@ final class V2RecordCodec {
                     .put(sha.digest(path))
                     .array();
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java has SHA-256", e);
+            throw new AssertionError("every Java platform has SHA-256", e);
         }
     }
 
@@ -76,7 +81,9 @@ final class V2RecordCodec {
     }
 
     /**
-     * @throws IllegalArgumentException for a row that no release wrote
+     * Decodes a node record.
+     *
+     * @throws IllegalArgumentException if the record is malformed
      */
     static NodeRecord decodeNode(byte[] key, byte[] record) {
         try {
@@ -92,11 +99,11 @@ final class V2RecordCodec {
                         case FILE -> new V2Node.File(value, expires, modified, created);
                         case DIRECTORY ->
                                 new V2Node.Directory(ChildMap.EMPTY, expires, modified, created);
-                        default -> throw new IllegalArgumentException("a node of kind " + kind);
+                        default -> throw new IllegalArgumentException("unknown node kind " + kind);
                     };
             return new NodeRecord(path.isEmpty() ? string(key) : path, node);
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("a node that ends too early", e);
+            throw new IllegalArgumentException("truncated node record", e);
         }
     }
 
@@ -125,19 +132,21 @@ final class V2RecordCodec {
                 .array();
     }
 
-    private static byte[] embeddedNode(V2Node node) {
+    private static byte[] embeddedNode(@Nullable V2Node node) {
         return node == null ? new byte[0] : encodeNode(new byte[0], node);
     }
 
     /**
-     * @throws IllegalArgumentException for a row that no release wrote
+     * Decodes an event record.
+     *
+     * @throws IllegalArgumentException if the record is malformed
      */
     static EventRecord decodeEvent(byte[] record) {
         try {
             ByteBuffer in = ByteBuffer.wrap(record);
             int action = in.get();
             if (action < 0 || action >= ACTIONS.length) {
-                throw new IllegalArgumentException("an event of kind " + action);
+                throw new IllegalArgumentException("unknown event action " + action);
             }
             boolean silent = in.get() != 0;
             long time = in.getLong();
@@ -150,7 +159,7 @@ final class V2RecordCodec {
                     new V2StoreEvent(ACTIONS[action], path, current, previous, silent, time, index),
                     nodesHash);
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("an event that ends too early", e);
+            throw new IllegalArgumentException("truncated event record", e);
         }
     }
 
@@ -159,13 +168,13 @@ final class V2RecordCodec {
         return record.length == 0 ? null : decodeNode(new byte[0], record).node();
     }
 
-    /** What a row adds to the sum over all of them: any change of it is a change of the sum. */
+    /** Returns the hash of one record. The hash of the store is the sum of these. */
     static long hash(byte[] key, byte[] record) {
         CRC32C crc = new CRC32C();
         crc.update(key);
         crc.update(record);
-        // Spread over 64 bits (the finalizer of SplitMix64), or what two rows exchange would not
-        // show in the sum.
+        // Mix into 64 bits with the SplitMix64 finalizer. Otherwise, data exchanged between two
+        // records might not change the sum.
         long mixed = crc.getValue() + 0x9e3779b97f4a7c15L;
         mixed = (mixed ^ mixed >>> 30) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;

@@ -1,13 +1,18 @@
 package io.quorate.engine.v2store;
 
-/** Takes the rows that a change writes, in order. Together they are the whole tree. */
+/**
+ * Receives the record changes of a v2 store, in order. The resulting records are sufficient to
+ * rebuild the store.
+ */
 public interface V2RecordSink {
-    /** For a tree that is not to be kept. */
+    /** A sink for a store that is not persisted. */
     V2RecordSink DISCARD =
             new V2RecordSink() {
+                /** Adds or replaces a record. */
                 @Override
                 public void put(Table table, byte[] key, byte[] record) {}
 
+                /** Deletes a record. */
                 @Override
                 public void delete(Table table, byte[] key) {}
             };
@@ -16,10 +21,10 @@ public interface V2RecordSink {
 
     void delete(Table table, byte[] key);
 
-    /** Rows of one kind, by keys that are unique among them and have no more than 1 KiB. */
+    /** A set of records of one kind. Keys are unique within a table and have at most 1 KiB. */
     enum Table {
         NODES,
-        /** The last changes; there are never more than a thousand. */
+        /** The event history, which has at most 1000 records. */
         EVENTS
     }
 }

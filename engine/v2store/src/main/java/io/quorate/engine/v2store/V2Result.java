@@ -1,23 +1,23 @@
 package io.quorate.engine.v2store;
 
-/** What the tree says to a command or a question. */
+/** The result of a command or a read on the v2 store. */
 public sealed interface V2Result permits V2StoreEvent, V2Result.Lookup, V2Result.Expired {
-    /** Index of the tree afterwards. */
+    /** Returns the store index after the operation. */
     long index();
 
-    /** What stands at a path, or why nothing does. */
+    /** The result of a lookup: a node or an error. */
     sealed interface Lookup extends V2Result permits Found, Rejection {}
 
-    /** The node at a path, as it was at the index; with all that is below it. */
+    /** A node with all its descendants, as of {@code index}. */
     record Found(String path, V2Node node, long index) implements Lookup {}
 
-    /** Nodes have expired. */
+    /** The result of an expiry command, with the number of expired nodes. */
     record Expired(int nodes, long index) implements V2Result {}
 
     /**
-     * Nothing was done.
+     * An error. The operation had no effect.
      *
-     * @param cause such as the path that is missing
+     * @param cause the detail for etcd's {@code cause} field, such as the missing path
      */
     record Rejection(V2StoreError error, String cause, long index)
             implements Lookup, V2WatchResult {}

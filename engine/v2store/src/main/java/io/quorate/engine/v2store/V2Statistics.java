@@ -4,12 +4,12 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How often the tree was asked for what, and with which outcome. Any thread. */
+/** The success and failure counts of v2 store operations. Thread-safe. */
 public final class V2Statistics {
     private final Map<Operation, Outcomes> outcomes = new EnumMap<>(Operation.class);
     private final LongAdder expired = new LongAdder();
 
-    /** What is counted, in the order in which etcd shows it. */
+    /** The counted operations, in the order in which etcd reports them. */
     public enum Operation {
         GET,
         SET,

@@ -6,31 +6,35 @@ import io.quorate.engine.v2store.V2Result.Lookup;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent.Action;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The keys of the v2 API: files in directories, with the last changes and the watches that wait for
- * the next ones. It knows neither disk nor network nor time.
+ * The store behind etcd's v2 API: a tree of directories and files, with an event history and
+ * watches. It performs no I/O and never reads a clock.
  *
- * <p>One thread at a time changes it: {@link #apply}, {@link #recordClusterChange}, {@link
- * #replace}. Any thread reads, without a lock: a read takes what the last finished command left. A
- * refused command changes nothing.
+ * <p>Each event increments the store index. Client keys are below {@link #KEYS_ROOT}, and the v2
+ * users and roles are below {@link #AUTH_ROOT}. A rejected command has no effect.
  *
- * <p>Each change takes the next index. Clients see what is below {@link #KEYS_ROOT}; beside it are
- * the users and roles of the v2 API, below {@link #AUTH_ROOT}.
+ * <p>Thread safety: calls to {@link #apply}, {@link #recordClusterChange} and {@link #replace} must
+ * be serialized. Any thread may read without locking, and sees the state after the last completed
+ * command.
  */
 public final class V2Store {
-    /** Where clients' keys are. */
+    /** The root of the client keys. */
     public static final String KEYS_ROOT = "/1";
 
-    /** Where users and roles are, as the API that changes them writes them. */
+    /** The root of the users and roles, which are stored in the format of the v2 auth API. */
     public static final String AUTH_ROOT = "/2";
 
     private static final Set<String> READ_ONLY = Set.of(V2Path.ROOT, "/0", KEYS_ROOT);
 
-    /** Expiries before 2000 come from clients with a wrong clock, and are none. */
+    /**
+     * The year 2000. An earlier expiry time comes from a wrong clock, and is treated as no expiry.
+     */
     private static final long MIN_EXPIRY_NANOS = 946_684_800_000_000_000L;
 
     private final V2WatchHub events = new V2WatchHub();
@@ -39,28 +43,28 @@ public final class V2Store {
     private volatile Snapshot snapshot;
     private volatile long nextExpiry = Long.MAX_VALUE;
 
-    /** What reads take. */
+    /** The state that reads use. */
     private record Snapshot(V2Node.Directory root, long index) {}
 
-    /** An empty tree. */
+    /** Creates an empty store. */
     public V2Store() {
         this(new V2StoreLoader());
     }
 
     /**
-     * A tree from its rows.
+     * Creates a store from loaded records.
      *
-     * @throws IllegalArgumentException when they are not those of a tree
+     * @throws IllegalArgumentException if the records are inconsistent
      */
     public V2Store(V2StoreLoader loader) {
         replace(loader);
     }
 
     /**
-     * Puts what was loaded in the place of this tree. Watches get what they have missed; where that
-     * is no longer kept, they end.
+     * Replaces the content of this store with loaded records. Watchers receive the events that they
+     * missed, or end if those are no longer in the history.
      *
-     * @throws IllegalArgumentException when the rows are not those of a tree; then it stays
+     * @throws IllegalArgumentException if the records are inconsistent; the store is then unchanged
      */
     public void replace(V2StoreLoader loader) {
         V2StoreLoader.LoadedState loaded = loader.load();
@@ -72,36 +76,37 @@ public final class V2Store {
         }
     }
 
-    /** Index of the last change, 0 before the first. */
+    /** Returns the index of the last event, or 0 if there has been none. */
     public long index() {
         return snapshot.index;
     }
 
     /**
-     * The earliest end of a node's life, in nanoseconds since 1970; the largest number for none.
+     * Returns the earliest expiry time in nanoseconds since the epoch, or {@link Long#MAX_VALUE} if
+     * no node has a TTL.
      */
     public long nextExpiry() {
         return nextExpiry;
     }
 
-    /** What this tree was asked and told since the start. */
+    /** Returns the operation counters since this object was created. */
     public V2Statistics statistics() {
         return statistics;
     }
 
-    /** How many wait for changes. */
+    /** Returns the number of registered watchers. */
     public int watcherCount() {
         return events.watcherCount();
     }
 
-    /** What stands at a path: found, or refused with the first part that is missing. */
+    /** Looks up a node. If it does not exist, the error names the first missing path segment. */
     public Lookup get(String path) {
         Lookup result = find(V2Path.clean(path));
         statistics.increment(V2Statistics.Operation.GET, result);
         return result;
     }
 
-    /** As {@link #get}, for what the server itself wants to know: not counted. */
+    /** Like {@link #get}, but not counted in the statistics. For the server's internal reads. */
     public Lookup peek(String path) {
         return find(V2Path.clean(path));
     }
@@ -112,10 +117,10 @@ public final class V2Store {
     }
 
     /**
-     * What stands at a path below a directory.
+     * Looks up a path relative to a directory.
      *
-     * @param path clean
-     * @param index for the answer
+     * @param path a normalized path
+     * @param index the store index to put in the result
      */
     static Lookup find(V2Node.Directory root, String path, long index) {
         V2Node current = root;
@@ -136,13 +141,14 @@ public final class V2Store {
     }
 
     /**
-     * Waits for changes at a path.
+     * Starts a watch.
      *
-     * @param recursive whether those below it count too
-     * @param stream whether to go on after the first
-     * @param sinceIndex lowest index that is waited for, unsigned; 0 for the next one
-     * @param listener runs whenever the watch has something new to tell, in the thread that changes
-     *     the tree; must be short
+     * @param path the path to watch
+     * @param recursive whether to include events for descendants
+     * @param stream whether to continue after the first event
+     * @param sinceIndex the lowest unsigned index to deliver, or 0 for the next event
+     * @param listener called when the watcher has a new event or has ended. It runs on the thread
+     *     that modifies the store, and must not block
      */
     public V2WatchResult watch(
             String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
@@ -150,8 +156,7 @@ public final class V2Store {
     }
 
     /**
-     * The hash of all nodes, as it follows from what is in the heap; takes time in proportion to
-     * them. Equal trees have equal ones.
+     * Recomputes the hash of all nodes from memory, in linear time. Equal stores have equal hashes.
      */
     public V2StoreHash hash() {
         Snapshot current = snapshot;
@@ -170,17 +175,18 @@ public final class V2Store {
     }
 
     /**
-     * The hash of all nodes after an index, as it was kept with its change; empty when the change
-     * is no longer kept, or not there yet.
+     * Returns the hash of all nodes that was recorded with the event at an index, or empty if that
+     * event is not in the history.
      */
     public OptionalLong hash(long index) {
         return events.hash(index);
     }
 
     /**
-     * Applies a command. On return its effect is visible to reads, and the watches have it.
+     * Applies a command. On return, its effect is visible to reads and has been queued for
+     * watchers.
      *
-     * @param loader takes what must be kept
+     * @param sink receives the records to persist
      */
     public V2Result apply(V2Command command, V2RecordSink loader) {
         return switch (command) {
@@ -207,7 +213,7 @@ public final class V2Store {
         return result;
     }
 
-    /** Something of the cluster itself takes the next index; see {@link Action#CLUSTER}. */
+    /** Consumes an index for a change to the cluster; see {@link Action#CLUSTER}. */
     public void recordClusterChange(V2RecordSink loader) {
         publish(
                 new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1),
@@ -216,15 +222,18 @@ public final class V2Store {
     }
 
     /**
-     * Hands on all nodes, and takes an index for it, so that a tree from these rows goes on behind
-     * this one. Its history begins there.
+     * Writes all nodes to a sink and consumes one index. A store loaded from these records
+     * continues after this one, with a history that starts at that index.
      */
     public void exportWithNewIndex(V2RecordSink loader) {
         exportNodes(loader);
         recordClusterChange(loader);
     }
 
-    /** Hands on all nodes and the index as it is. A tree from these rows has no history. */
+    /**
+     * Writes all nodes and the current index to a sink. A store loaded from these records has no
+     * history.
+     */
     public void export(V2RecordSink loader) {
         exportNodes(loader);
         if (index() == 0) return;
@@ -243,7 +252,10 @@ public final class V2Store {
                 V2RecordCodec.encode(indexMarker, nodes.hash()));
     }
 
-    /** Makes a tree without nodes a new one: index 0, no history. Any other stays as it is. */
+    /**
+     * Resets the index to 0 and clears the history if the store has no nodes. Otherwise does
+     * nothing.
+     */
     public void resetIfEmpty(V2RecordSink loader) {
         if (index() == 0 || nodes.hash() != new NodeTree().hash()) return;
         for (long slot = Math.min(index(), V2WatchHub.HISTORY_SIZE); slot > 0; slot--) {
@@ -336,7 +348,7 @@ public final class V2Store {
                             expires,
                             index() + 1,
                             file.createdIndex());
-            // Its index stays, though the event has a new one.
+            // A directory keeps its modified index, although the event has a new one.
             case V2Node.Directory directory ->
                     new V2Node.Directory(
                             directory.children(),
@@ -365,7 +377,7 @@ public final class V2Store {
         };
     }
 
-    /** The file at a path if it is as expected, or why not. */
+    /** Returns the file at a path if it meets the precondition, and the error otherwise. */
     private Lookup compare(String path, V2Command.Precondition expected) {
         Lookup result = find(path);
         if (!(result instanceof Found found)) {
@@ -444,7 +456,7 @@ public final class V2Store {
             Action action,
             String path,
             V2Node node,
-            V2Node previous,
+            @Nullable V2Node previous,
             boolean silent,
             long time,
             V2RecordSink loader) {

@@ -1,6 +1,6 @@
 package io.quorate.engine.v2store;
 
-/** Why something is refused, with the codes and texts of etcd's v2 API. */
+/** The errors of the v2 store, with the codes and messages of etcd's v2 API. */
 public enum V2StoreError {
     KEY_NOT_FOUND(100, "Key not found"),
     COMPARE_FAILED(101, "Compare failed"),

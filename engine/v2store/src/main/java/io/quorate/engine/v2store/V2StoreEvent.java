@@ -1,25 +1,28 @@
 package io.quorate.engine.v2store;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * One event: a node was made, changed or removed. Each takes the next index.
+ * An event of the v2 store: a node was created, modified or deleted. Each event has the next store
+ * index.
  *
- * @param path of the node
- * @param node as it is now, without children; null when it was removed
- * @param previous as it was, without children; null when there was none
- * @param silent whether no watch is told: its life was prolonged, and nothing else
- * @param time when it was asked for, in nanoseconds since 1970
+ * @param path the path of the node
+ * @param node the node after the event, without children; null if it was deleted
+ * @param previous the node before the event, without children; null if it did not exist
+ * @param silent whether watchers are not notified, as for a TTL refresh
+ * @param time the time of the request, in nanoseconds since the epoch
  */
 public record V2StoreEvent(
         Action action,
         String path,
         V2Node node,
-        V2Node previous,
+        @Nullable V2Node previous,
         boolean silent,
         long time,
         long index)
         implements V2Result {
 
-    /** What was done, by etcd's names. */
+    /** The kind of event, with etcd's action names. The ordinals are persisted. */
     public enum Action {
         SET("set"),
         CREATE("create"),
@@ -29,8 +32,8 @@ public record V2StoreEvent(
         COMPARE_AND_DELETE("compareAndDelete"),
         EXPIRE("expire"),
         /**
-         * Something of the cluster itself, such as a new member. etcd keeps its members in the same
-         * tree, so that each change of them takes an index, and clients know these indexes.
+         * A change to the cluster itself, such as a new member. etcd keeps its members in the v2
+         * store, so each such change consumes an index, which clients can observe.
          */
         CLUSTER("cluster");
 
@@ -45,7 +48,10 @@ public record V2StoreEvent(
         }
     }
 
-    /** Whether a node was made where there was none, which HTTP tells with another status. */
+    /**
+     * Returns whether the event created a node, which the HTTP API reports with a different status
+     * code.
+     */
     public boolean isCreation() {
         return action == Action.CREATE || action == Action.SET && previous == null;
     }

@@ -5,12 +5,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Makes a tree from its rows, which may come in any order. For one thread, and one tree.
+ * Builds a v2 store from its records, which may be added in any order. An instance is used for one
+ * store, and is not thread-safe.
  *
- * <p>All methods throw an {@link IllegalArgumentException} for rows that no release wrote.
+ * <p>All methods throw {@link IllegalArgumentException} for malformed records.
  */
 public final class V2StoreLoader {
-    /** The path of a row among the events that only keeps the index: its change is not known. */
+    /** The path of a placeholder event, which only records the store index. */
     static final String INDEX_MARKER_PATH = "/0/index";
 
     private final NodeTree nodes = new NodeTree();
@@ -18,7 +19,7 @@ public final class V2StoreLoader {
     private final List<V2RecordCodec.EventRecord> events = new ArrayList<>();
     private long lastIndex;
 
-    /** Takes a row of a table. */
+    /** Adds a stored record. */
     public void add(V2RecordSink.Table table, byte[] key, byte[] record) {
         switch (table) {
             case NODES -> nodeRecords.add(V2RecordCodec.decodeNode(key, record));
@@ -26,23 +27,23 @@ public final class V2StoreLoader {
         }
     }
 
-    /** Takes a node that no row tells of, without those below it. */
+    /** Adds a node from another source, without its children. */
     public void add(String path, V2Node node) {
         nodeRecords.add(new V2RecordCodec.NodeRecord(path, node.withoutChildren()));
     }
 
-    /** Says which index the last change took, where neither its event nor its node is there. */
+    /** Sets the store index, for cases in which no added event or node has it. */
     public void setIndex(long index) {
         lastIndex = index;
     }
 
     /**
-     * Puts all in its place. Takes about a second for each million nodes.
+     * Builds the tree. Takes about one second per million nodes.
      *
-     * @throws IllegalArgumentException when the nodes are not those that the last change left
+     * @throws IllegalArgumentException if the nodes do not match the hash in the last event
      */
     LoadedState load() {
-        // A directory before what is in it.
+        // Sorting by path puts each directory before its children.
         nodeRecords.sort(Comparator.comparing(V2RecordCodec.NodeRecord::path));
         long index = lastIndex;
         for (V2RecordCodec.NodeRecord record : nodeRecords) {
@@ -54,13 +55,13 @@ public final class V2StoreLoader {
             return new LoadedState(nodes, index, List.of());
         }
         if (events.getLast().nodesHash() != nodes.hash()) {
-            throw new IllegalArgumentException("nodes other than those that the last change left");
+            throw new IllegalArgumentException("the nodes do not match the hash in the last event");
         }
         long last = events.getLast().event().index();
         events.removeIf(record -> record.event().path().equals(INDEX_MARKER_PATH));
         return new LoadedState(nodes, last, List.copyOf(events));
     }
 
-    /** What a tree is made of. */
+    /** The loaded content of a store. */
     record LoadedState(NodeTree nodes, long index, List<V2RecordCodec.EventRecord> events) {}
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.v2store;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -10,27 +12,32 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The last changes, and the watches that wait for the next ones. Every index has one change, so a
- * place in the ring follows from it. All methods hold this object's lock, and so does the thread
- * that publishes a change together with telling it: then nobody begins to wait between the two.
+ * The event history and the watchers of a v2 store. Each index has exactly one event, so the
+ * history is a ring buffer addressed by index. All methods synchronize on this object. The store
+ * holds the same monitor while it publishes an event and notifies watchers, so no watch can start
+ * between the two steps.
  *
- * <p>Which watch is told of what is etcd's choice, with its surprises:
+ * <p>Watchers are matched as in etcd, including its quirks:
  *
  * <ul>
- *   <li>When a directory goes, all watches at nodes below it are told, recursive or not.
- *   <li>A stream at a node that is removed hears of it twice.
- *   <li>A change of a hidden node is not told to watches above it, but it is found in the past.
- *   <li>In the past a removed directory {@code /a} also concerns watches of {@code /ab}.
+ *   <li>Deleting a directory notifies the watchers of all its descendants, recursive or not.
+ *   <li>A streaming watcher on a deleted node receives the event twice.
+ *   <li>A change to a hidden node is not sent to watchers on its ancestors, but they do get it from
+ *       the history.
+ *   <li>In the history, the deletion of a directory {@code /a} also matches watchers of {@code
+ *       /ab}.
  * </ul>
  */
 final class V2WatchHub {
-    /** That many changes are kept. */
+    /** Number of events in the history. */
     static final int HISTORY_SIZE = 1000;
 
     private final V2StoreEvent[] history = new V2StoreEvent[HISTORY_SIZE];
     private final long[] hashes = new long[HISTORY_SIZE];
 
-    /** Index of the oldest change that is kept; {@code last + 1} when there is none. */
+    /**
+     * Index of the oldest event in the history, or {@code lastIndex + 1} if the history is empty.
+     */
     private long firstIndex = 1;
 
     private long lastIndex;
@@ -38,12 +45,14 @@ final class V2WatchHub {
     private final NavigableMap<String, Set<V2Watcher>> watchers = new TreeMap<>();
     private int watcherCount;
 
-    /** Index of the newest change. */
+    /** Returns the index of the newest event. */
     synchronized long lastIndex() {
         return lastIndex;
     }
 
-    /** The sum of all nodes after the change of an index, if it is kept. */
+    /**
+     * Returns the hash of all nodes after the event at an index, if that event is in the history.
+     */
     synchronized OptionalLong hash(long index) {
         return index < firstIndex || index > lastIndex
                 ? OptionalLong.empty()
@@ -55,13 +64,12 @@ final class V2WatchHub {
     }
 
     /**
-     * Keeps a change and tells it.
+     * Adds an event to the history and notifies the matching watchers.
      *
-     * @param hash of all nodes after it
-     * @param removed what was there, with all that was below; null for a change that removes
-     *     nothing
+     * @param hash the hash of all nodes after the event
+     * @param removed the deleted node with its descendants, or null if the event is not a deletion
      */
-    synchronized void add(V2StoreEvent event, long hash, V2Node removed) {
+    synchronized void add(V2StoreEvent event, long hash, @Nullable V2Node removed) {
         addToHistory(event, hash);
         if (watcherCount == 0 || event.silent() || event.action() == V2StoreEvent.Action.CLUSTER) {
             return;
@@ -91,10 +99,10 @@ final class V2WatchHub {
         hashes[slot(lastIndex)] = hash;
     }
 
-    /** The watches at a node that went with its directory. */
+    /** Notifies the watchers of nodes that were deleted with their directory. */
     private void notifyDescendants(V2StoreEvent event, V2Node.Directory removed) {
         String path = event.path();
-        // Behind a slash comes the digit 0: between the two are all paths below.
+        // '0' follows '/' in ASCII, so this range contains exactly the descendant paths.
         var below = watchers.subMap(path + "/", path + "0");
         for (String watchedPath : List.copyOf(below.keySet())) {
             if (V2Store.find(removed, watchedPath.substring(path.length()), 0)
@@ -124,12 +132,12 @@ final class V2WatchHub {
     }
 
     /**
-     * Begins to wait. Changes of the past come at once: the first that concerns the path, or all of
-     * them to a stream.
+     * Starts a watch. Matching events from the history are queued immediately: the first one, or
+     * all of them for a streaming watcher.
      *
-     * @param sinceIndex lowest index that is waited for, unsigned; 0 for the next one
-     * @param listener runs whenever there is something to poll; must be short
-     * @return the watch; or a refusal when changes since then are no longer kept
+     * @param sinceIndex the lowest unsigned index to deliver, or 0 for the next event
+     * @param listener called when the watcher has a new event or has ended; must not block
+     * @return the watcher, or an error if the history no longer reaches back to {@code sinceIndex}
      */
     synchronized V2WatchResult watch(
             String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
@@ -148,7 +156,10 @@ final class V2WatchHub {
         return watcher;
     }
 
-    /** Tells what is kept from an index on; whether the watch goes on waiting. */
+    /**
+     * Queues the matching events from an index onward, and returns whether the watcher is still
+     * active.
+     */
     private boolean replay(V2Watcher watcher, long from) {
         for (long index = from; Long.compareUnsigned(index, lastIndex) <= 0; index++) {
             V2StoreEvent event = history[slot(index)];
@@ -180,17 +191,17 @@ final class V2WatchHub {
         }
     }
 
-    /** How many wait. */
+    /** Returns the number of registered watchers. */
     synchronized int watcherCount() {
         return watcherCount;
     }
 
     /**
-     * Another member's tree takes the place of this one. Watches get what they have missed; where
-     * that is no longer kept, they end.
+     * Replaces the history after a snapshot install. Watchers receive the events that they missed,
+     * or end if those are no longer in the history.
      *
-     * @param index of that tree
-     * @param records the changes up to the index that are kept there, in order
+     * @param index the index of the new store
+     * @param records the history of the new store, in index order
      */
     synchronized void replace(long index, List<V2RecordCodec.EventRecord> records) {
         long previousIndex = lastIndex;
@@ -217,7 +228,7 @@ final class V2WatchHub {
         }
     }
 
-    /** Ends the watches that have waited long enough. */
+    /** Ends all watchers. */
     synchronized void close() {
         watchers.values().forEach(registered -> registered.forEach(V2Watcher::end));
         watchers.clear();

@@ -5,17 +5,17 @@ import java.util.Optional;
 import java.util.Queue;
 
 /**
- * A wait for changes at a path. Any thread; what is waited for comes through {@link #poll}.
+ * A watch on a path of the v2 store. Events are retrieved with {@link #poll}. Thread-safe.
  *
  * <pre>
- * waiting   --a change-->                       told     (over, unless it is a stream)
- * waiting   --more than 100 changes unread-->   over
- * waiting   --changes were missed-->            over
- * any       --close-->                          over
+ * active --a matching event-------------&gt; ended (a streaming watcher stays active)
+ * active --more than 100 queued events--&gt; ended
+ * active --events were missed-----------&gt; ended
+ * any    --close------------------------&gt; unregistered
  * </pre>
  */
 public final class V2Watcher implements V2WatchResult, AutoCloseable {
-    /** A stream that is read more slowly than that many changes come is ended. */
+    /** A streaming watcher whose consumer falls further behind is ended. */
     private static final int MAX_QUEUED_EVENTS = 100;
 
     private final V2WatchHub hub;
@@ -47,19 +47,22 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
         this.listener = listener;
     }
 
-    /** Index of the tree when it began. */
+    /** Returns the store index at the time when the watch started. */
     public long startIndex() {
         return startIndex;
     }
 
-    /** The next change, if there is one to tell. */
+    /** Removes and returns the next queued event, if there is one. */
     public Optional<V2StoreEvent> poll() {
         synchronized (queue) {
             return Optional.ofNullable(queue.poll());
         }
     }
 
-    /** Whether no change will come beside those that {@link #poll} still has. */
+    /**
+     * Returns whether no more events will be queued. Events that are already queued can still be
+     * polled.
+     */
     public boolean isEnded() {
         synchronized (queue) {
             return ended;
@@ -67,9 +70,9 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
     }
 
     /**
-     * Takes a change, or ends when there are too many.
+     * Queues an event, or ends the watcher if its queue is full.
      *
-     * @return whether it goes on waiting
+     * @return whether the watcher is still active
      */
     boolean offer(V2StoreEvent event) {
         boolean active;
@@ -85,7 +88,10 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
         return active;
     }
 
-    /** As {@link #offer}, of a change of the past, which nobody could have read before. */
+    /**
+     * Like {@link #offer}, for an event from the history. It does not count against the queue
+     * limit, because the consumer has had no chance to poll it.
+     */
     boolean replay(V2StoreEvent event) {
         synchronized (queue) {
             capacity++;
@@ -100,7 +106,7 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
         listener.run();
     }
 
-    /** Nobody reads it any more. */
+    /** Unregisters the watcher. */
     @Override
     public void close() {
         hub.remove(this);

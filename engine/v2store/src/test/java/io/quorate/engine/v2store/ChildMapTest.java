@@ -27,7 +27,7 @@ class ChildMapTest {
         ChildMap snapshot = children;
         List<String> snapshotNames = List.of();
         for (int i = 0; i < 20_000; i++) {
-            // Beside letters there are such whose order as chars is another one.
+            // These two ranges of code points sort differently in UTF-8 and UTF-16.
             String name =
                     Character.toString(
                             random.nextBoolean()

@@ -5,7 +5,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The rows of a tree in the heap, as a state store would keep them. */
+/** Keeps the records of a v2 store in memory, as a state store would. */
 final class InMemoryRecords implements V2RecordSink {
     private final Map<Table, TreeMap<byte[], byte[]>> tables = new EnumMap<>(Table.class);
 
@@ -23,7 +23,7 @@ final class InMemoryRecords implements V2RecordSink {
     @Override
     public void delete(Table table, byte[] key) {
         if (tables.get(table).remove(key) == null) {
-            throw new AssertionError("a row that is not there is deleted");
+            throw new AssertionError("deleted a record that does not exist");
         }
     }
 

@@ -12,7 +12,7 @@ import io.quorate.engine.v2store.V2Command.Update;
 import java.util.List;
 import java.util.Random;
 
-/** Commands over few paths, so that they meet. */
+/** Generates commands over a small set of paths, so that they often conflict. */
 final class RandomCommands {
     private static final long SECOND = 1_000_000_000;
     private static final List<String> NAMES =
@@ -21,7 +21,9 @@ final class RandomCommands {
     private RandomCommands() {}
 
     /**
-     * @param index of the tree now; time goes with it, a tenth of a second each
+     * Returns a random command.
+     *
+     * @param index the current store index; time advances by 100 ms per index
      */
     static V2Command next(Random random, long index, long start) {
         long time = start + index * SECOND / 10;

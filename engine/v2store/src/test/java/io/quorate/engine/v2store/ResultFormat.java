@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Answers in a line: {@code set /1/a=new @2,2 was old @1,1 +100}, with the indexes of the change
- * and of the making, and the seconds that are left.
+ * Formats results on one line, such as {@code set /1/a=new @2,2 was old @1,1 +100}. The numbers are
+ * the modified index, the created index and the remaining TTL in seconds.
  */
 final class ResultFormat {
-    /** Some time in 2026, at which lives are looked at. */
+    /** A fixed time in 2026, relative to which TTLs are shown. */
     static final long NOW = 1_780_000_000_000_000_000L;
 
     private ResultFormat() {}
@@ -39,7 +39,7 @@ final class ResultFormat {
         return content + " @" + node.modifiedIndex() + "," + node.createdIndex() + ttl;
     }
 
-    /** Every node of a tree. */
+    /** Formats all client nodes of a store. */
     static List<String> allNodes(V2Store store) {
         List<String> nodes = new ArrayList<>();
         var keys = (V2Result.Found) store.get(V2Store.KEYS_ROOT);

@@ -5,31 +5,37 @@ import io.quorate.spi.plugin.Stable;
 import java.util.List;
 
 /**
- * Is told which calls clients make. Laws:
+ * Receives audit records of client requests.
+ *
+ * <p>Contract:
  *
  * <ul>
- *   <li>One thread calls all methods, one after another. It is the listener's own: no client, no
- *       other listener and no part of the member waits for it, so it may block.
- *   <li>A listener that is slow finds more calls in its next batch. When 65,536 wait, or 16 MiB of
- *       their texts, further ones are left out and counted.
- *   <li>When {@link #record} throws, its calls count as left out, and the next ones come as if
- *       nothing had been. The member logs the first failure of a row.
- *   <li>A call is told once it has ended, be it done or refused; the order is about that of the
- *       ends. What is not told yet when the process is killed is lost.
+ *   <li>All methods are called sequentially by one thread that is dedicated to this listener. No
+ *       client, other listener or server component waits for that thread, so the methods may block.
+ *   <li>A slow listener receives larger batches. Once 65,536 records or 16 MiB of record text are
+ *       queued, further records are dropped and counted.
+ *   <li>If {@link #record} throws, that batch counts as dropped and delivery continues with the
+ *       next one. The member logs the first of a series of consecutive failures.
+ *   <li>A request is recorded after it completes, whether it succeeded or was rejected, in
+ *       approximate order of completion. Queued records are lost if the process is killed.
  * </ul>
  */
 @Stable(since = "1.0")
 public interface AuditListener extends AutoCloseable {
     /**
-     * Some calls have ended.
+     * Processes a batch of completed requests.
      *
-     * @param records 1 to 1,000; the listener may keep the list
-     * @param droppedCount how many others were left out since the last batch that was taken
-     * @throws Exception when they cannot be passed on
+     * @param records 1 to 1,000 records; the listener may retain the list
+     * @param droppedCount the number of records dropped since the last batch that was processed
+     *     successfully
+     * @throws Exception if the records cannot be stored or forwarded
      */
     void record(List<AuditRecord> records, long droppedCount) throws Exception;
 
-    /** The member stops, and has told all; it waits for five seconds at most. */
+    /**
+     * Releases the listener's resources. Called at shutdown, after the last batch. The member waits
+     * at most five seconds.
+     */
     @Override
     void close();
 }

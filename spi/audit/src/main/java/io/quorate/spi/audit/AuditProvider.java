@@ -5,33 +5,37 @@ import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.plugin.Stable;
 
 /**
- * An audit plugin, found with {@link java.util.ServiceLoader} and chosen with {@code
- * --audit-plugin}: makes the listener that is told which calls clients make.
+ * An audit plugin, which creates the {@link AuditListener} that receives records of client
+ * requests. Loaded with {@link java.util.ServiceLoader} and selected with {@code --audit-plugin}.
  */
 @Stable(since = "1.0")
 public interface AuditProvider extends Plugin {
-    /** The version of this SPI; a provider built for another major version is refused. */
+    /**
+     * The major version of this SPI. The server rejects a provider built for another major version.
+     */
     int SPI_MAJOR = 1;
 
-    /** Counts what was added within the major version; one built for a later one is refused. */
+    /**
+     * The minor version of this SPI. The server rejects a provider built for a later minor version.
+     */
     int SPI_MINOR = 0;
 
-    /** {@link #SPI_MAJOR} as it was when the provider was compiled. */
+    /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();
 
     /**
-     * {@link #SPI_MINOR} as it was when the provider was compiled; the first when it is not told.
+     * Returns the value of {@link #SPI_MINOR} that the provider was compiled against; 0 by default.
      */
     default int spiMinor() {
         return 0;
     }
 
     /**
-     * Opens the listener. Called once, by the thread that starts the server, before anything is
-     * written; what it throws ends the start.
+     * Opens the listener. Called once, on the thread that starts the server, before anything is
+     * written to disk. An exception aborts startup.
      *
-     * @param settings the plugin's own
-     * @throws IllegalArgumentException for a setting that is refused
+     * @param settings the settings of this plugin
+     * @throws IllegalArgumentException if a setting is unknown or invalid
      */
     AuditListener open(Settings settings);
 }

@@ -8,19 +8,20 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * A call that a client has made. There is never a value, a password or a token in it.
+ * A completed client request. Never contains values, passwords or tokens. Immutable.
  *
- * @param time when the call ended
- * @param user on whose behalf it was made; empty for nobody, which all are while auth is off
- * @param certificate common name in the client's certificate; empty for none
- * @param remote address and port that the client called from; empty for a socket of the file system
- * @param method such as {@code /etcdserverpb.KV/Put} for a call by gRPC or JSON, or {@code PUT
- *     /v2/keys} for one of the v2 API
- * @param targets what it was about, at most 32
- * @param omittedTargets how many more there were
- * @param revision of the store, as the answer tells it; 0 where it tells none
- * @param code {@code OK}, or why it failed, by gRPC's name; the HTTP status for the v2 API
- * @param error the text of the failure; empty for none
+ * @param time when the request completed
+ * @param user the authenticated user; empty for an anonymous request, and always empty while
+ *     authentication is disabled
+ * @param certificate the common name of the client certificate; empty if there is none
+ * @param remote the client's address and port; empty for a Unix domain socket
+ * @param method the full gRPC method name, such as {@code /etcdserverpb.KV/Put}, for gRPC and JSON
+ *     gateway requests; the HTTP method and path, such as {@code PUT /v2/keys}, for the v2 API
+ * @param targets the resources that the request refers to, at most 32
+ * @param omittedTargets the number of targets omitted because of that limit
+ * @param revision the store revision in the response; 0 if the response has none
+ * @param code the name of the gRPC status code, such as {@code OK}; the HTTP status for the v2 API
+ * @param error the error message; empty on success
  */
 @Stable(since = "1.0")
 public record AuditRecord(
@@ -39,23 +40,25 @@ public record AuditRecord(
     }
 
     /**
-     * Something that a call is about.
+     * A resource that a request refers to.
      *
      * @param kind {@code key}, {@code user}, {@code role}, {@code lease}, {@code member} or {@code
      *     alarm}
-     * @param name of it; keys as Go quotes texts, without the quotes, and cut behind 256 bytes
-     * @param rangeEnd the first key behind a range of keys, likewise; empty for a single key
+     * @param name the name of the resource. Keys are truncated to 256 bytes and escaped like Go's
+     *     {@code %q}, without the surrounding quotes
+     * @param rangeEnd the exclusive end of a key range, in the same format; empty for a single key
      */
     @Stable(since = "1.0")
     public record Target(String kind, String name, String rangeEnd) {
-        /** One thing, no range. */
+        /** Creates a target that is not a key range. */
         public Target(String kind, String name) {
             this(kind, name, "");
         }
     }
 
     /**
-     * The line that the audit log has for it, without its end. Fields that are empty are absent.
+     * Returns this record as a line of the audit log, without the line terminator. Empty fields are
+     * omitted.
      */
     public String toJson() {
         StringJoiner json = new StringJoiner(",", "{", "}");

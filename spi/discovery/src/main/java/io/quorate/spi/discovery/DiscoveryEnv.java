@@ -5,28 +5,30 @@ import io.quorate.spi.plugin.Stable;
 
 import java.util.List;
 
-/** What the server tells a discovery about the member that asks. */
+/** Describes the bootstrapping member to a {@link DiscoveryProvider}. */
 @Stable(since = "1.0")
 public interface DiscoveryEnv {
-    /** Name of the member. */
+    /** Returns the member's name. */
     String name();
 
-    /** Peer URLs that it advertises, at least one. */
+    /** Returns the member's advertised peer URLs; never empty. */
     List<String> peerUrls();
 
     /**
-     * What {@code --initial-cluster-token} says (FL-35): the token of the cluster, unless the
-     * discovery has one of its own.
+     * Returns the value of {@code --initial-cluster-token}. This is the cluster token unless the
+     * discovery mechanism defines its own.
      */
     String token();
 
     /**
-     * The id that the member has, with its own peer URLs, in a cluster with this token (ID-01);
-     * unsigned. No two members have the same, and a member that asks again has the one of before:
-     * the key to register it by.
+     * Returns the ID that this member has in a cluster with the given token. The ID is derived from
+     * the token and the member's peer URLs, so it is unique per member and stable across retries.
+     * Use it as the registration key.
+     *
+     * @return an unsigned 64-bit ID
      */
     long memberId(String token);
 
-    /** The plugin's own settings. */
+    /** Returns the settings of this plugin. */
     Settings settings();
 }

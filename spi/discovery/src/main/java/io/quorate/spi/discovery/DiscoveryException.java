@@ -1,6 +1,9 @@
 package io.quorate.spi.discovery;
 
-/** Why the founders of a cluster cannot be found; the message names the next step. */
+/**
+ * Thrown if the initial cluster membership cannot be resolved. The message must tell the operator
+ * what to do next.
+ */
 public final class DiscoveryException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -4,45 +4,52 @@ import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Stable;
 
 /**
- * A discovery plugin, found with {@link java.util.ServiceLoader}: tells a new member who founds the
- * cluster with it. It is asked before anything is written, and never again by a member that has
- * data (CS-03). Laws:
+ * A discovery plugin, which resolves the initial cluster membership at bootstrap. Loaded with
+ * {@link java.util.ServiceLoader}. The server runs discovery before it writes anything to disk, and
+ * never for a member that already has data.
+ *
+ * <p>Contract:
  *
  * <ul>
- *   <li>All members that found a cluster get the same answer but for {@link
- *       InitialCluster#localName}: the ids of the members and of the cluster follow from it (ID-01,
- *       ID-02), and it is what their logs begin with.
- *   <li>The answer holds all founders, or there is none: a member that starts with a part of them
- *       would found a cluster of its own.
- *   <li>Asking again, after a crash or a failure, does no harm.
- *   <li>What was read with {@link io.quorate.spi.plugin.Settings#getSecret} is in no error and in
- *       no log line.
+ *   <li>All initial members obtain the same result, except for {@link InitialCluster#localName}.
+ *       The member IDs, the cluster ID and the first Raft log entries are derived from it.
+ *   <li>The result contains all initial members; otherwise the call blocks or fails. A member that
+ *       started with a partial list would form a separate cluster.
+ *   <li>Discovery is idempotent: it can be repeated after a crash or a failure.
+ *   <li>Values read with {@link io.quorate.spi.plugin.Settings#getSecret} never appear in error
+ *       messages or logs.
  * </ul>
  */
 @Stable(since = "1.0")
 public interface DiscoveryProvider extends Plugin {
-    /** The version of this SPI; a provider built for another major version is refused. */
+    /**
+     * The major version of this SPI. The server rejects a provider built for another major version.
+     */
     int SPI_MAJOR = 1;
 
-    /** Counts what was added within the major version; one built for a later one is refused. */
+    /**
+     * The minor version of this SPI. The server rejects a provider built for a later minor version.
+     */
     int SPI_MINOR = 0;
 
-    /** {@link #SPI_MAJOR} as it was when the provider was compiled. */
+    /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();
 
     /**
-     * {@link #SPI_MINOR} as it was when the provider was compiled; the first when it is not told.
+     * Returns the value of {@link #SPI_MINOR} that the provider was compiled against; 0 by default.
      */
     default int spiMinor() {
         return 0;
     }
 
     /**
-     * Finds the founders. Called once, by the thread that starts the server; blocks until all of
-     * them are known. An interrupt ends the wait with a {@link DiscoveryException}.
+     * Resolves the initial cluster membership, blocking until all members are known. Called once,
+     * on the thread that starts the server.
      *
-     * @throws DiscoveryException when they cannot be found; the message names the next step
-     * @throws IllegalArgumentException for a setting that is refused
+     * @param env the bootstrapping member and the plugin's settings
+     * @throws DiscoveryException if the membership cannot be resolved, or if the thread is
+     *     interrupted while it waits; the message must tell the operator what to do next
+     * @throws IllegalArgumentException if a setting is unknown or invalid
      */
     InitialCluster discover(DiscoveryEnv env);
 }

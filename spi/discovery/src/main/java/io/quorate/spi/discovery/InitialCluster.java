@@ -8,14 +8,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The members that found a cluster.
+ * The initial membership of a new cluster. Immutable.
  *
- * @param peerUrls by member name; the URLs of each ascending, without duplicates, and as they were
- *     written: the server checks them
- * @param token that tells the cluster from others with the same members (ID-01)
- * @param localName the name in {@code peerUrls} of the member that asked, for a discovery that
- *     knows addresses only and has made up the names; empty when the members stand there by their
- *     own
+ * @param peerUrls the peer URLs by member name. Each list is sorted and deduplicated, but the URLs
+ *     are not normalized or validated; the server validates them
+ * @param token the cluster token, which distinguishes this cluster from others with the same
+ *     members
+ * @param localName the key of the local member in {@code peerUrls}, for a discovery mechanism that
+ *     knows only addresses and generates the names; empty if the keys are the members' configured
+ *     names
  */
 public record InitialCluster(
         SortedMap<String, List<String>> peerUrls, String token, String localName) {
@@ -25,14 +26,15 @@ public record InitialCluster(
         peerUrls = Collections.unmodifiableSortedMap(sorted);
     }
 
-    /** Members by their own names. */
+    /** Creates a membership whose keys are the members' configured names. */
     public InitialCluster(SortedMap<String, List<String>> peerUrls, String token) {
         this(peerUrls, token, "");
     }
 
     /**
-     * Reads text such as {@code a=http://10.0.0.1:2380,b=http://10.0.0.2:2380} (FL-33). One name
-     * may come several times, once for each of its URLs; one without a URL has the empty one.
+     * Parses the format of {@code --initial-cluster}, such as {@code
+     * a=http://10.0.0.1:2380,b=http://10.0.0.2:2380}. A name is repeated for each of its URLs. A
+     * name without a URL maps to the empty string, which the server rejects later.
      */
     public static InitialCluster parse(String text, String token) {
         TreeMap<String, List<String>> urls = new TreeMap<>();
@@ -46,7 +48,7 @@ public record InitialCluster(
         return new InitialCluster(urls, token);
     }
 
-    /** The text that {@link #parse} reads, by name, then by URL. */
+    /** Returns the membership in the format of {@link #parse}, sorted by name and then by URL. */
     @Override
     public String toString() {
         List<String> pairs = new ArrayList<>();

@@ -7,13 +7,15 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * May change or go in any release until it is decided. Everything exported without this mark is
- * {@link Stable}. The rules stand at the package.
+ * Marks an API that may change or be removed in any release. Every exported API without this
+ * annotation is {@link Stable}. See the package documentation for the versioning rules.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD, ElementType.FIELD, ElementType.CONSTRUCTOR})
 public @interface Experimental {
-    /** The version of the SPI that must make it stable or remove it, such as {@code 1.1}. */
+    /**
+     * The SPI version, such as {@code 1.1}, by which the API must be either stabilized or removed.
+     */
     String decideIn();
 }

@@ -1,18 +1,18 @@
 package io.quorate.spi.plugin;
 
 /**
- * What the server asks of every plugin, whatever its kind. Providers are stateless, have a public
- * constructor without parameters, and are cheap to make: nothing is opened before the plugin is
- * chosen.
+ * The base interface of all plugin providers. A provider must be stateless, have a public
+ * no-argument constructor, and be cheap to instantiate: it must not acquire resources before the
+ * plugin is selected.
  */
 @Stable(since = "1.0")
 public interface Plugin {
     /**
-     * The name used in configuration, log lines and data stamps: lower-case letters, digits,
-     * dashes.
+     * Returns the name that identifies the plugin in the configuration, in logs and in the format
+     * markers of stored data. It consists of lower-case letters, digits and hyphens.
      */
     String name();
 
-    /** One line for {@code etcd plugins}. */
+    /** Returns a one-line description, which {@code etcd plugins} prints. */
     String description();
 }

@@ -1,5 +1,7 @@
 package io.quorate.spi.plugin;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +14,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A plugin's settings as text, read with typed getters. Every key that is asked for counts as
- * known; {@link #rejectUnknown()} then names those that nobody asked for. Every error is an {@link
- * IllegalArgumentException} that says whose setting it is, what was given and what is wanted. Used
- * by one thread.
+ * The settings of a plugin: string key-value pairs with typed getters. Not thread-safe.
+ *
+ * <p>Reading a key also declares it. After reading all its settings, a plugin calls {@link
+ * #rejectUnknown()} to reject configured keys that it did not read. Every error is an {@link
+ * IllegalArgumentException} whose message names the plugin, the configured value and the expected
+ * format.
  */
 @Stable(since = "1.0")
 public final class Settings {
@@ -29,40 +33,50 @@ public final class Settings {
     private final Map<String, Definition> definitions = new TreeMap<>();
 
     /**
-     * A setting that a plugin has.
+     * The definition of a setting, recorded when a plugin reads it.
      *
-     * @param defaultValue what holds when nobody gives it, as it could be given; empty for nothing
-     * @param range what may be given, in words: {@code 64KiB to 1GiB}
+     * @param key the name of the setting
+     * @param defaultValue the default value in configuration syntax; empty if there is none
+     * @param range a description of the valid values, such as {@code 64KiB to 1GiB}
      */
     public record Definition(String key, String defaultValue, String range) {
-        /** Whether it was read with {@link #getSecret}. */
+        /** Returns whether the setting was read with {@link #getSecret}. */
         public boolean isSecret() {
             return range.equals(SECRET_RANGE);
         }
     }
 
     /**
-     * @param owner what error messages call the settings, such as {@code state store file}
+     * Creates settings from a copy of the given values.
+     *
+     * @param owner identifies the plugin in error messages, such as {@code state store file}
+     * @param values the configured values by key
      */
     public Settings(String owner, Map<String, String> values) {
         this.owner = owner;
         this.values = new TreeMap<>(values);
     }
 
-    public String getString(String key, String defaultValue) {
+    /**
+     * Returns a string setting, or {@code defaultValue}, which may be null, if it is not
+     * configured.
+     */
+    public String getString(String key, @Nullable String defaultValue) {
         return lookUp(key, defaultValue == null ? "" : defaultValue, "text", defaultValue);
     }
 
     /**
-     * A text that nobody may see, such as a password; empty when it is not given. No error of these
-     * settings has it, and the plugin keeps it out of its own errors and log lines.
+     * Returns a confidential setting such as a password, or an empty string if it is not
+     * configured. This class never includes the value in an error message, and the plugin must keep
+     * it out of its own errors and logs.
      */
     public String getSecret(String key) {
         return lookUp(key, "", SECRET_RANGE, "");
     }
 
     /**
-     * Every setting that was asked for so far, by key: what the plugin's documentation must say.
+     * Returns the definitions of all settings read so far, sorted by key. These are the settings
+     * that the plugin's documentation must cover.
      */
     public List<Definition> definitions() {
         return List.copyOf(definitions.values());
@@ -73,7 +87,11 @@ public final class Settings {
         return values.getOrDefault(key, defaultValue);
     }
 
-    /** A whole number in [min, max]. */
+    /**
+     * Returns a decimal integer setting, or the default if it is not configured.
+     *
+     * @throws IllegalArgumentException if the value is malformed or outside {@code [min, max]}
+     */
     public long getLong(String key, long defaultValue, long min, long max) {
         String range = min + " to " + max;
         String text = lookUp(key, Long.toString(defaultValue), range, null);
@@ -87,8 +105,10 @@ public final class Settings {
     }
 
     /**
-     * A size in bytes, in [min, max]: a whole number with B, KiB, MiB, GiB, TiB or nothing, such as
-     * {@code 64MiB}.
+     * Returns a size setting in bytes, or the default if it is not configured. The value is an
+     * integer with an optional unit (B, KiB, MiB, GiB or TiB), such as {@code 64MiB}.
+     *
+     * @throws IllegalArgumentException if the value is malformed or outside {@code [min, max]}
      */
     public long getByteSize(String key, long defaultValue, long min, long max) {
         String range = formatSize(min) + " to " + formatSize(max);
@@ -113,7 +133,12 @@ public final class Settings {
         }
     }
 
-    /** A duration in [min, max] as a whole number with ns, us, ms, s, m or h: {@code 100ms}. */
+    /**
+     * Returns a duration setting, or the default if it is not configured. The value is an integer
+     * with a unit (ns, us, ms, s, m or h), such as {@code 100ms}.
+     *
+     * @throws IllegalArgumentException if the value is malformed or outside {@code [min, max]}
+     */
     public Duration getDuration(String key, Duration defaultValue, Duration min, Duration max) {
         String range = formatDuration(min) + " to " + formatDuration(max);
         String text = lookUp(key, formatDuration(defaultValue), range, null);
@@ -139,6 +164,11 @@ public final class Settings {
         throw invalidValue(key, text, expected);
     }
 
+    /**
+     * Returns a boolean setting, or the default if it is not configured.
+     *
+     * @throws IllegalArgumentException if the value is neither {@code true} nor {@code false}
+     */
     public boolean getBoolean(String key, boolean defaultValue) {
         String text = lookUp(key, Boolean.toString(defaultValue), "true or false", null);
         if (text == null) return defaultValue;
@@ -149,7 +179,12 @@ public final class Settings {
         };
     }
 
-    /** One of an enum's constants, written in lower case with dashes for underscores. */
+    /**
+     * Returns an enum setting, or the default if it is not configured. Constants are written in
+     * lower case, with hyphens instead of underscores.
+     *
+     * @throws IllegalArgumentException if the value names no constant of the default's enum type
+     */
     public <E extends Enum<E>> E getEnum(String key, E defaultValue) {
         List<String> names = new ArrayList<>();
         for (E constant : defaultValue.getDeclaringClass().getEnumConstants()) {
@@ -168,7 +203,9 @@ public final class Settings {
     }
 
     /**
-     * @throws IllegalArgumentException when a key was given that nobody asked for
+     * Rejects configured keys that have not been read. Call this after reading all settings.
+     *
+     * @throws IllegalArgumentException if there are such keys; the message lists the valid ones
      */
     public void rejectUnknown() {
         Set<String> unknown = new TreeSet<>(values.keySet());
@@ -183,7 +220,7 @@ public final class Settings {
                             message.append(" (did you mean \"").append(suggestion).append("\"?)"));
             separator = ", ";
         }
-        message.append("; it has: ")
+        message.append("; valid settings: ")
                 .append(definitions.isEmpty() ? "none" : String.join(", ", definitions.keySet()));
         throw new IllegalArgumentException(message.toString());
     }

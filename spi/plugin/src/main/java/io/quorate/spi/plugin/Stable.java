@@ -7,13 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A promise to plugins: within one major version of the SPI nothing is removed or renamed, and new
- * methods arrive as defaults. The rules stand at the package.
+ * Marks a stable API. Within a major version of the SPI, nothing is removed or renamed, and methods
+ * added to interfaces have default implementations. See the package documentation for the
+ * versioning rules.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Stable {
-    /** The version of the SPI that brought it, such as {@code 1.0}. */
+    /** The SPI version that introduced the API, such as {@code 1.0}. */
     String since();
 }

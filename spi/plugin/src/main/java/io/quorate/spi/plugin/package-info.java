@@ -1,26 +1,28 @@
 /**
- * What plugins of every kind share, and the rules for the versions of the SPIs.
+ * Types shared by all plugin SPIs, and the SPI versioning rules.
  *
- * <p>Each SPI (storage, transport, discovery) has a version of its own, {@code MAJOR.MINOR}, in the
- * constants {@code SPI_MAJOR} and {@code SPI_MINOR} of its provider interface. It says what plugins
- * can rely on, and not which release it came with: the artifacts carry the version of the release,
- * and many releases carry the same SPI. The first release carries 1.0 of each. What this package
- * gains counts for all of them.
+ * <p>Each SPI (storage, transport, discovery, audit) has its own {@code MAJOR.MINOR} version,
+ * declared by the constants {@code SPI_MAJOR} and {@code SPI_MINOR} of its provider interface. The
+ * SPI version describes what plugins can rely on. It is independent of the release version that the
+ * artifacts carry, and many releases share one SPI version. The first release provides version 1.0
+ * of each SPI. An addition to this package counts as an addition to every SPI.
  *
  * <ul>
- *   <li><b>A plugin runs on the version it was built for and on every later one of the same
- *       major.</b> The compiler copies both constants into the provider. A server refuses one of
- *       another major version by name, and one of a later minor version too, because it may call
- *       what this server lacks.
- *   <li><b>Within a major version</b> nothing is removed or renamed, laws are not tightened, and
- *       new methods of interfaces arrive as defaults. Records keep their constructors.
- *   <li><b>What a plugin switches over is closed within a major version</b>: {@code WriteBatch.Op}
- *       and {@code StorageProvider.Part} get no new member. A switch that was exhaustive when it
- *       was compiled would throw a {@link java.lang.MatchException} in the middle of a commit. What
- *       only plugins make and the server switches over, such as {@code StorageException}, may grow.
- *   <li><b>{@link io.quorate.spi.plugin.Experimental}</b> is outside of all this: it may change or
- *       go in any release, until the version of the SPI that it names decides. Everything else that
- *       is exported is {@link io.quorate.spi.plugin.Stable}, whether it is marked or not.
+ *   <li><b>A plugin runs on the SPI version it was built for and on every later minor version.</b>
+ *       The compiler inlines both constants into the provider. The server rejects, by name, a
+ *       plugin built for another major version, and also one built for a later minor version,
+ *       because it may call methods that this server lacks.
+ *   <li><b>Within a major version</b>, nothing is removed or renamed, contracts are not tightened,
+ *       methods added to interfaces have default implementations, and records keep their
+ *       constructors.
+ *   <li><b>Types that plugins switch over are closed within a major version</b>: {@code
+ *       WriteBatch.Op} and {@code StorageProvider.Part} gain no new cases. Otherwise a switch that
+ *       was exhaustive at compile time would throw {@link java.lang.MatchException} in the middle
+ *       of a commit. Types that plugins only create and the server switches over, such as {@code
+ *       StorageException}, may gain cases.
+ *   <li><b>{@link io.quorate.spi.plugin.Experimental} APIs are exempt.</b> They may change or be
+ *       removed in any release, up to the SPI version that the annotation names. Every other
+ *       exported API is {@link io.quorate.spi.plugin.Stable}, whether or not it is annotated.
  * </ul>
  */
 package io.quorate.spi.plugin;

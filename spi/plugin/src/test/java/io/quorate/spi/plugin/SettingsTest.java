@@ -108,7 +108,7 @@ class SettingsTest {
         settings.getString("a", "");
         assertEquals(
                 "log file has no setting \"colour\", \"segment-byte\" (did you mean"
-                        + " \"segment-bytes\"?); it has: a, segment-bytes",
+                        + " \"segment-bytes\"?); valid settings: a, segment-bytes",
                 errorMessage(settings::rejectUnknown));
     }
 }

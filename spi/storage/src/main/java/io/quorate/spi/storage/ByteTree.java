@@ -2,31 +2,39 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Experimental;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 
 /**
- * An immutable sorted map from byte keys (unsigned lexicographic) to values: a B+ tree with path
- * copying. A support class for backends: a tree is a snapshot that costs nothing to keep, so a
- * store that publishes trees has views that are O(1), isolated and free of locks.
+ * An immutable sorted map with byte-array keys in unsigned lexicographic order, implemented as a
+ * copy-on-write B+ tree. This is a support class for backends: every tree is a snapshot, so a store
+ * that publishes trees gets isolated, lock-free read views in O(1).
  *
- * <p>Changes go through an {@link Editor}, which copies a node once and then changes its copy in
- * place, so that a batch of n changes copies far fewer than n paths. Nodes split unevenly at the
- * right edge: keys that arrive in ascending order (MVCC revisions) leave full nodes behind.
+ * <p>Updates go through an {@link Editor}, which copies a node on its first modification and then
+ * mutates the copy, so a batch of n updates copies far fewer than n paths. Nodes at the right edge
+ * split unevenly, so that keys inserted in ascending order (such as MVCC revisions) leave full
+ * nodes.
  *
- * <p>Trees are safe for any number of threads when published safely; an editor is used by one
- * thread. Keys and values are not copied and must not change.
+ * <p>A safely published tree is thread-safe; an editor is not. Keys and values are not copied and
+ * must not be modified.
+ *
+ * @param <V> the type of the values, which must not be null
  */
 @Experimental(decideIn = "1.1")
 public final class ByteTree<V> {
-    /** Entries of a leaf, children of a branch. */
+    /** Maximum number of entries in a leaf, or of children in a branch. */
     private static final int NODE_CAPACITY = 32;
 
-    /** A node below this size is merged with a neighbour when both fit well into one. */
+    /**
+     * A node with fewer entries is merged with a sibling, provided that the result has room to
+     * grow.
+     */
     private static final int MERGE_THRESHOLD = NODE_CAPACITY / 4;
 
     private static final ByteTree<?> EMPTY = new ByteTree<>(null, 0);
 
-    private final Node<V> root; // null when empty
+    private final Node<V> root; // null if the tree is empty
     private final long size;
 
     private ByteTree(Node<V> root, long size) {
@@ -34,32 +42,33 @@ public final class ByteTree<V> {
         this.size = size;
     }
 
+    /** Returns the empty tree. */
     @SuppressWarnings("unchecked")
     public static <V> ByteTree<V> empty() {
         return (ByteTree<V>) EMPTY;
     }
 
-    /** Number of keys. */
+    /** Returns the number of keys. */
     public long size() {
         return size;
     }
 
-    /** The value of a key, or null. */
+    /** Returns the value of {@code key}, or null if the key is absent. */
     public V get(byte[] key) {
         return find(root, key);
     }
 
-    /** Starts a set of changes; this tree stays as it is. */
+    /** Returns an editor that starts from this tree's content. This tree is not modified. */
     public Editor<V> edit() {
         return new Editor<>(this);
     }
 
-    /** Keys in [from, toExclusive); a null bound is open. */
+    /** Returns an iterator over the keys in [from, toExclusive). A null bound means unbounded. */
     public RangeIterator<V> iterator(byte[] from, byte[] toExclusive, boolean descending) {
         return new RangeIterator<>(root, from, toExclusive, descending);
     }
 
-    private static <V> V find(Node<V> node, byte[] key) {
+    private static <V> V find(@Nullable Node<V> node, byte[] key) {
         while (node != null) {
             switch (node) {
                 case Branch<V> branch -> node = branch.child(branch.childFor(key));
@@ -72,14 +81,15 @@ public final class ByteTree<V> {
         return null;
     }
 
-    /** Changes on the way to a new tree. */
+    /** A mutable builder that derives new trees from an existing one. Not thread-safe. */
     public static final class Editor<V> {
         private Object owner = new Object();
-        private Node<V> root;
+        private @Nullable Node<V> root;
         private long size;
-        // What the last put or remove found, and the node that a split made to the right.
-        private V previousValue;
-        private Node<V> splitSibling;
+        // Outputs of the recursive put and remove: the replaced value, and the right sibling that a
+        // split created.
+        private @Nullable V previousValue;
+        private @Nullable Node<V> splitSibling;
 
         private Editor(ByteTree<V> from) {
             root = from.root;
@@ -90,7 +100,9 @@ public final class ByteTree<V> {
             return find(root, key);
         }
 
-        /** Sets a key; returns the value it had, or null. */
+        /**
+         * Sets the value of {@code key} and returns the previous value, or null if there was none.
+         */
         public V put(byte[] key, V value) {
             previousValue = null;
             if (root == null) root = new Leaf<>(owner);
@@ -103,7 +115,7 @@ public final class ByteTree<V> {
             return previousValue;
         }
 
-        /** Removes a key; returns the value it had, or null. */
+        /** Removes {@code key} and returns its value, or null if it was absent. */
         public V remove(byte[] key) {
             previousValue = null;
             if (root == null) return null;
@@ -114,7 +126,7 @@ public final class ByteTree<V> {
             return previousValue;
         }
 
-        /** The tree as it stands now. Later changes of this editor leave it alone. */
+        /** Returns an immutable tree with the current content. Later edits do not affect it. */
         public ByteTree<V> build() {
             owner = new Object();
             return root == null ? empty() : new ByteTree<>(root, size);
@@ -144,8 +156,8 @@ public final class ByteTree<V> {
             Node<V> child = put(branch.child(index), key, value);
             Branch<V> copy = branch.mutableFor(owner);
             copy.slots[index] = child;
-            // Only at the left edge: a key below all others lowers the bound of the first child, or
-            // a split of that child would put a smaller key behind it.
+            // A new minimum key must lower the separator of the first child. Otherwise a split of
+            // that child could insert a smaller separator after it.
             if (index == 0 && Arrays.compareUnsigned(key, copy.keys[0]) < 0) copy.keys[0] = key;
             if (splitSibling != null) {
                 Node<V> sibling = splitSibling;
@@ -155,7 +167,10 @@ public final class ByteTree<V> {
             return copy;
         }
 
-        /** Inserts into an owned node; a full one is split and {@link #splitSibling} set. */
+        /**
+         * Inserts into a node that this editor owns. A full node is split, which sets {@link
+         * #splitSibling}.
+         */
         private void insert(Node<V> node, int index, byte[] key, Object slot) {
             if (node.size < NODE_CAPACITY) {
                 node.insert(index, key, slot);
@@ -197,7 +212,9 @@ public final class ByteTree<V> {
             return copy;
         }
 
-        /** Joins the children at {@code left} and right of it when the result has room to grow. */
+        /**
+         * Merges the child at {@code left} with its right sibling if the result has room to grow.
+         */
         private void mergeSiblings(Branch<V> parent, int left) {
             Node<V> a = parent.child(left);
             Node<V> b = parent.child(left + 1);
@@ -209,25 +226,29 @@ public final class ByteTree<V> {
         }
     }
 
-    /** A walk over one tree; starts before the first key. Used by one thread. */
+    /**
+     * An iterator over a key range of one tree, initially positioned before the first key. Not
+     * thread-safe.
+     */
     public static final class RangeIterator<V> {
         private static final int MAX_DEPTH = 32;
 
-        private final byte[] endKey;
+        private final byte @Nullable [] endKey;
         private final boolean descending;
         private final Object[] path = new Object[MAX_DEPTH];
         private final int[] positions = new int[MAX_DEPTH];
         private int depth = -1;
-        private byte[] key;
-        private V value;
+        private byte @Nullable [] key;
+        private @Nullable V value;
 
-        private RangeIterator(Node<V> root, byte[] from, byte[] toExclusive, boolean descending) {
+        private RangeIterator(
+                @Nullable Node<V> root, byte[] from, byte[] toExclusive, boolean descending) {
             this.descending = descending;
             this.endKey = descending ? from : toExclusive;
             if (root != null) seek(root, descending ? toExclusive : from);
         }
 
-        /** Steps to the next key; false at the end. */
+        /** Advances to the next key, and returns false if there is none. */
         public boolean next() {
             while (depth >= 0) {
                 @SuppressWarnings("unchecked")
@@ -287,8 +308,11 @@ public final class ByteTree<V> {
             positions[depth] = position;
         }
 
-        /** Puts the path before the first key: ascending at or above, descending below start. */
-        private void seek(Node<V> root, byte[] start) {
+        /**
+         * Positions the iterator before its first key: the first key at or above {@code start} if
+         * ascending, the last key below {@code start} if descending.
+         */
+        private void seek(Node<V> root, byte @Nullable [] start) {
             if (start == null) {
                 descend(root);
                 return;
@@ -306,14 +330,15 @@ public final class ByteTree<V> {
     }
 
     /**
-     * A leaf holds keys and values; a branch holds children and, for each, a key that is at most
-     * the child's smallest and above all of the child before.
+     * A tree node. A leaf holds keys and values. A branch holds children and one separator key for
+     * each, which is at most the child's smallest key and greater than all keys of the previous
+     * child.
      */
     private abstract static sealed class Node<V> {
         final byte[][] keys = new byte[NODE_CAPACITY][];
         final Object[] slots = new Object[NODE_CAPACITY];
         int size;
-        // The editor that may change this node in place; compared only, never used.
+        // Token of the editor that may mutate this node; only compared by identity.
         final Object owner;
 
         Node(Object owner) {
@@ -324,7 +349,7 @@ public final class ByteTree<V> {
 
         abstract Node<V> mutableFor(Object editor);
 
-        /** The position of a key, or -(insertion point) - 1. */
+        /** Returns the index of {@code key}, or {@code -(insertion point) - 1} if it is absent. */
         final int search(byte[] key) {
             int low = 0;
             int high = size - 1;
@@ -365,7 +390,10 @@ public final class ByteTree<V> {
             return sibling;
         }
 
-        /** Appends a right neighbour, whose separator in the parent becomes its first key. */
+        /**
+         * Appends the entries of the right sibling. In a branch, the parent's separator becomes the
+         * key of the first appended child.
+         */
         final void addAll(Node<V> next, byte[] separator) {
             System.arraycopy(next.keys, 0, keys, size, next.size);
             System.arraycopy(next.slots, 0, slots, size, next.size);
@@ -420,7 +448,7 @@ public final class ByteTree<V> {
             return (Node<V>) slots[index];
         }
 
-        /** The child that holds the key if any does. */
+        /** Returns the index of the only child that can contain {@code key}. */
         int childFor(byte[] key) {
             int index = search(key);
             return index >= 0 ? index : Math.max(0, -index - 2);

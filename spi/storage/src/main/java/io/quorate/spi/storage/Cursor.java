@@ -2,22 +2,37 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
-/** A walk over one keyspace. Starts before the first key. */
+/**
+ * An iterator over a key range of one keyspace, obtained from {@link ReadView#cursor}. It is
+ * initially positioned before the first key. Not thread-safe.
+ */
 @Stable(since = "1.0")
 public interface Cursor extends AutoCloseable {
-    /** Steps to the next key; false at the end. */
+    /**
+     * Advances to the next key.
+     *
+     * @return false if there are no more keys
+     * @throws StorageException.ClosedException if the view is closed
+     * @throws StorageException.CorruptionException if stored data is corrupt
+     */
     boolean next();
 
-    /** The key stood on; not to be changed. */
+    /** Returns the current key. The caller must not modify the array. */
     byte[] key();
 
-    /** Its value; not to be changed. */
+    /** Returns the current value. The caller must not modify the array. */
     byte[] value();
 
     /**
-     * What its value begins and ends with: fills {@code prefix} from its start and {@code suffix}
-     * up to its end, and answers how many bytes the value has. A shorter value fills less of them.
-     * A backend that keeps long values apart from their keys need not read what lies between.
+     * Copies the first and last bytes of the current value. A backend that stores large values
+     * separately from their keys can override this method to avoid reading the whole value.
+     *
+     * <p>If the value is shorter than an array, the array is filled only in part: {@code prefix}
+     * from its start, and {@code suffix} up to its end.
+     *
+     * @param prefix receives the first bytes of the value
+     * @param suffix receives the last bytes of the value
+     * @return the length of the whole value in bytes
      */
     default int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
         byte[] value = value();
@@ -32,6 +47,7 @@ public interface Cursor extends AutoCloseable {
         return value.length;
     }
 
+    /** Releases the resources of this cursor. */
     @Override
     void close();
 }

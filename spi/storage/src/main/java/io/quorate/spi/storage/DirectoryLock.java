@@ -6,20 +6,27 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The exclusive hold on a data directory, and what its holder may tidy up: a support class for
+ * Exclusive locking and post-crash cleanup of a data directory. This is a support class for
  * backends.
  */
 @Stable(since = "1.0")
 public final class DirectoryLock {
     private static final String FILE_NAME = "LOCK";
 
-    /** How the names of files end that are being written and that nothing refers to yet. */
+    /**
+     * File name suffix of temporary files, which are still being written and are not yet
+     * referenced. {@link #recover} deletes them.
+     */
     public static final String TEMP_SUFFIX = ".tmp";
 
     private DirectoryLock() {}
 
     /**
-     * @throws StorageException.LockedException when somebody else has it
+     * Locks {@code env.directory()} without blocking.
+     *
+     * @return the lock, to be passed to {@link #release}
+     * @throws StorageException.LockedException if another process or another open store holds the
+     *     lock
      */
     public static AutoCloseable acquire(StorageEnv env) {
         Path path = env.directory().resolve(FILE_NAME);
@@ -31,23 +38,25 @@ public final class DirectoryLock {
     }
 
     /**
-     * Gives the directory up.
+     * Releases a lock that {@link #acquire} returned.
      *
-     * @throws StorageException.FatalException when the lock cannot be given up
+     * @throws StorageException.FatalException if the lock cannot be released
      */
     public static void release(AutoCloseable lock) {
         try {
             lock.close();
         } catch (Exception e) {
             throw new StorageException.FatalException(
-                    "cannot give up a lock: " + e.getMessage(), e);
+                    "cannot release the directory lock: " + e.getMessage(), e);
         }
     }
 
     /**
-     * First thing at an open: removes files that were being written when a crash came, to which
-     * nothing refers, and makes the names of all others durable. A process that was killed may have
-     * left a rename in the page cache, and what is found at an open counts as durable from then on.
+     * Syncs the directory and deletes the temporary files that a crash left behind. Call this first
+     * when opening a store.
+     *
+     * <p>The fsync is needed because a killed process may have left a rename in the page cache
+     * only, and everything that a store finds when it opens is treated as durable from then on.
      */
     public static void recover(FileIo io, Path directory) throws IOException {
         io.syncDirectory(directory);

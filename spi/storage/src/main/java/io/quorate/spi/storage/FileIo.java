@@ -8,50 +8,61 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Everything of a file system whose failure or reordering the contract suite injects. A full disk
- * is an {@link DiskFullException}, every other failure another {@link IOException}.
+ * The file system operations of a backend. The TCK substitutes an implementation that injects
+ * failures and reorders unsynced writes.
+ *
+ * <p>A full disk is reported as {@link DiskFullException}, and every other failure as another
+ * {@link IOException}.
  */
 @Stable(since = "1.0")
 public interface FileIo {
-    /** Opens a file; never truncates. */
+    /** Opens a file. An existing file is never truncated. */
     Channel open(Path path, Mode mode) throws IOException;
 
-    /** Atomic replacement inside one file system; durable only after {@link #syncDirectory}. */
+    /**
+     * Renames a file atomically within one file system, replacing the target if it exists. The
+     * rename is durable only after {@link #syncDirectory}.
+     */
     void rename(Path from, Path to) throws IOException;
 
-    /** Removes a file; durable only after {@link #syncDirectory}. */
+    /** Deletes a file. The deletion is durable only after {@link #syncDirectory}. */
     void delete(Path path) throws IOException;
 
-    /** Makes a directory; durable only after {@link #syncDirectory} of its parent. */
+    /** Creates a directory. It is durable only after {@link #syncDirectory} on its parent. */
     void createDirectory(Path path) throws IOException;
 
-    /** fsync of the directory itself; throws, never warns. */
+    /**
+     * Calls fsync on a directory, which makes file creations, renames and deletions in it durable.
+     * A failure is always thrown, never just logged.
+     */
     void syncDirectory(Path directory) throws IOException;
 
-    /** The paths in a directory, sorted. */
+    /** Returns the entries of a directory in sorted order. */
     List<Path> list(Path directory) throws IOException;
 
+    /** Returns whether the file or directory exists. */
     boolean exists(Path path) throws IOException;
 
     /**
-     * Bytes that are free for files in a directory, about; {@link Long#MAX_VALUE} when nobody
-     * knows. A backend that can do without a large file asks before it takes the last space from
-     * others.
+     * Returns an estimate of the free space in a directory in bytes, or {@link Long#MAX_VALUE} if
+     * it is unknown. Backends check this before optional large writes, such as an SSTable
+     * compaction, so that these do not use up the space that required writes need.
      */
     default long usableBytes(Path directory) throws IOException {
         return Long.MAX_VALUE;
     }
 
     /**
-     * Takes an exclusive lock that ends with close or with the process.
+     * Acquires an exclusive file lock without blocking. The lock is held until it is closed or the
+     * process exits.
      *
-     * @throws StorageException.LockedException when it is taken
+     * @throws StorageException.LockedException if the lock is already held
      */
     AutoCloseable lock(Path path) throws IOException;
 
     /**
-     * The disk or a quota is full: nothing of the failed call was done, except that a write or a
-     * preallocation may have happened in part.
+     * Signals that the disk is full or a disk quota is exceeded. The failed operation had no
+     * effect, except that a write or a preallocation may have been partially performed.
      */
     final class DiskFullException extends IOException {
         private static final long serialVersionUID = 1;
@@ -61,37 +72,48 @@ public interface FileIo {
         }
     }
 
+    /**
+     * How a file is opened. {@code READ} and {@code READ_WRITE} require an existing file; {@code
+     * CREATE_NEW} creates a file for reading and writing and fails if it exists.
+     */
     enum Mode {
         READ,
         READ_WRITE,
         CREATE_NEW
     }
 
-    /** An open file. Positions and sizes in bytes. */
+    /** An open file with positional reads and writes. Positions and sizes are in bytes. */
     interface Channel extends AutoCloseable {
         /**
-         * May be short; -1 at the end. Any thread may read, interrupted or not; the channel stays
-         * open.
+         * Reads into {@code target}, possibly fewer bytes than requested. Thread-safe. Interrupting
+         * the caller neither aborts the read nor closes the channel.
+         *
+         * @return the number of bytes read, or -1 at the end of the file
          */
         int read(ByteBuffer target, long position) throws IOException;
 
-        /** Writes the whole buffer. Never called by a thread that somebody interrupts. */
+        /**
+         * Writes all remaining bytes of {@code source}. Must not be called from a thread that may
+         * be interrupted.
+         */
         void write(ByteBuffer source, long position) throws IOException;
 
         /**
-         * fdatasync, or fsync with {@code metadata}. After an exception all since the last good one
-         * is in doubt.
+         * Calls fdatasync, or fsync if {@code metadata} is true. After a failure, the state of
+         * everything written since the last successful sync is unknown.
          */
         void sync(boolean metadata) throws IOException;
 
         /**
-         * Writes zeros from the present size up to this one, so that later writes there allocate
-         * nothing.
+         * Extends the file to {@code bytes} by writing zeros, so that later writes to that region
+         * need no block allocation.
          */
         void preallocate(long bytes) throws IOException;
 
+        /** Returns the current size of the file. */
         long size() throws IOException;
 
+        /** Truncates the file to {@code size} bytes. */
         void truncate(long size) throws IOException;
 
         @Override

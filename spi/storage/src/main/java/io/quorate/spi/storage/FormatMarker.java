@@ -8,29 +8,31 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The small file in every data directory that says which plugin wrote it, what it holds and in
- * which format, so that another plugin refuses it by name instead of finding it corrupt.
+ * The {@code STAMP} file in a data directory, which records the plugin that wrote the directory,
+ * the part that it holds and the format version. It lets a plugin reject incompatible data with a
+ * precise error instead of reporting corruption.
  *
- * <p>It is text: {@code plugin=file}, {@code part=log}, {@code format=1}, {@code crc=...} on lines
- * of their own; the checksum is CRC32C over the lines before.
+ * <p>The file has four lines of text: {@code plugin=file}, {@code part=log}, {@code format=1} and
+ * {@code crc=...}, the CRC32C of the preceding lines.
  *
- * @param plugin name of the plugin
- * @param part the half that the directory holds
- * @param format version of the plugin's format, from 1
+ * @param plugin the name of the plugin
+ * @param part the part of the storage that the directory holds
+ * @param format the version of the plugin's on-disk format, starting at 1
  */
 public record FormatMarker(String plugin, StorageProvider.Part part, int format) {
     private static final String FILE_NAME = "STAMP";
     private static final int MAX_BYTES = 4096;
 
     /**
-     * Checks the stamp of a directory, or writes this one, durable on return, when there is none.
-     * The caller holds the directory's lock and calls from a thread that is not interrupted.
+     * Verifies that the directory's marker is compatible with this one. If the directory has no
+     * marker, writes this one and syncs it. The caller must hold the directory lock and must not be
+     * interrupted.
      *
-     * @return the format found, at most this stamp's
-     * @throws StorageException.IncompatibleFormatException for the data of another plugin, the
-     *     other half, or a later format
-     * @throws StorageException.CorruptionException for a damaged stamp
-     * @throws StorageException.NoSpaceException when it cannot be written
+     * @return the format version of the directory, which is at most {@link #format()}
+     * @throws StorageException.IncompatibleFormatException if the directory belongs to another
+     *     plugin, holds the other part, or has a newer format
+     * @throws StorageException.CorruptionException if the marker is corrupt
+     * @throws StorageException.NoSpaceException if the disk is full
      */
     public int verifyOrCreate(FileIo io, Path directory) {
         Path path = directory.resolve(FILE_NAME);
@@ -44,17 +46,18 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
             return found.format;
         } catch (FileIo.DiskFullException e) {
             throw new StorageException.NoSpaceException(
-                    "no space to write " + path + "; free some", e);
+                    "cannot write " + path + ": the disk or its quota is full; free space", e);
         } catch (IOException e) {
             throw new StorageException.FatalException("cannot read or write " + path, e);
         }
     }
 
     /**
-     * The stamp of a directory, which stays as it is; empty where there is none.
+     * Reads the marker of a directory without modifying anything.
      *
-     * @throws StorageException.CorruptionException for a damaged stamp
-     * @throws IOException when it cannot be read
+     * @return the marker, or empty if the directory has none
+     * @throws StorageException.CorruptionException if the marker is corrupt
+     * @throws IOException if the marker cannot be read
      */
     public static Optional<FormatMarker> find(FileIo io, Path directory) throws IOException {
         Path path = directory.resolve(FILE_NAME);
@@ -80,7 +83,7 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         if (found.format > format) {
             throw new StorageException.IncompatibleFormatException(
                     origin
-                            + "; this server knows formats up to "
+                            + "; this server supports formats up to "
                             + format
                             + ". Start the release that wrote it, or a later one.");
         }
@@ -107,13 +110,14 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         FormatMarker marker = parse(text);
         if (marker == null || marker.format < 1 || !marker.serialize().equals(text)) {
             throw new StorageException.CorruptionException(
-                    path + " is damaged; restore the member from its peers or from a backup", null);
+                    path + " is corrupt; restore the member from its peers or from a backup", null);
         }
         return marker;
     }
 
     /**
-     * The stamp in a text, or null; {@link #serialize()} of the result must give the text again.
+     * Parses leniently and returns null on failure. The caller validates the result by comparing
+     * its {@link #serialize()} with the input.
      */
     private static FormatMarker parse(String text) {
         String[] lines = text.split("\n", -1);

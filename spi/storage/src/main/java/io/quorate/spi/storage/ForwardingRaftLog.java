@@ -2,18 +2,21 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A log that passes every call on to another one. Its subclasses change what they are for: they
- * count, delay or fail. It forwards the methods that {@link RaftLog} gains later too.
+ * A {@link RaftLog} decorator that forwards every call to a delegate. Subclasses override
+ * individual methods, for example to add metrics, delays or faults. Methods that are added to
+ * {@link RaftLog} in later versions are forwarded too.
  */
 @Stable(since = "1.0")
 public abstract class ForwardingRaftLog implements RaftLog {
     private final RaftLog delegate;
 
-    /** Forwards to {@code delegate}, which closes with this one. */
+    /** Creates a log that forwards to {@code delegate}. Closing this log closes the delegate. */
     protected ForwardingRaftLog(RaftLog delegate) {
         this.delegate = delegate;
     }
@@ -59,7 +62,7 @@ public abstract class ForwardingRaftLog implements RaftLog {
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, HardState hardState) {
+    public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState hardState) {
         return delegate.append(entries, hardState);
     }
 

@@ -5,14 +5,17 @@ import io.quorate.spi.plugin.Stable;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A store that passes every call on to another one. Its subclasses change what they are for: they
- * count, delay or fail. It forwards the methods that {@link StateStore} gains later too.
+ * A {@link StateStore} decorator that forwards every call to a delegate. Subclasses override
+ * individual methods, for example to add metrics, delays or faults. Methods that are added to
+ * {@link StateStore} in later versions are forwarded too.
  */
 @Stable(since = "1.0")
 public abstract class ForwardingStateStore implements StateStore {
     private final StateStore delegate;
 
-    /** Forwards to {@code delegate}, which closes with this one. */
+    /**
+     * Creates a store that forwards to {@code delegate}. Closing this store closes the delegate.
+     */
     protected ForwardingStateStore(StateStore delegate) {
         this.delegate = delegate;
     }

@@ -9,8 +9,9 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * A platform thread that does I/O, one task after the other: a support class for backends. Nobody
- * else has the thread, so nobody can interrupt it and close the files under it.
+ * A single platform thread that runs I/O tasks in submission order. This is a support class for
+ * backends. The thread is never exposed, so it cannot be interrupted; an interrupt would close the
+ * {@link java.nio.channels.FileChannel} in use. Thread-safe.
  */
 @Stable(since = "1.0")
 public final class IoThread {
@@ -22,12 +23,14 @@ public final class IoThread {
                         Thread.ofPlatform().daemon().name(name).factory());
     }
 
-    /** Runs a task some time; what it throws is lost, so it must not. */
+    /** Runs a task asynchronously. The task must handle its own exceptions. */
     public void execute(Runnable task) {
         executor.execute(task);
     }
 
-    /** Runs a task and waits for it, also in a thread that is interrupted. */
+    /**
+     * Runs a task and waits uninterruptibly for its result. An exception from the task is rethrown.
+     */
     public <T> T call(Supplier<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         executor.execute(() -> {
@@ -40,13 +43,16 @@ public final class IoThread {
         return await(result);
     }
 
-    /** Waits for the tasks given so far and ends the thread. */
+    /** Waits for all submitted tasks and stops the thread. */
     public void shutdown() {
         call(() -> null);
         executor.shutdown();
     }
 
-    /** Waits without regard to interrupts, which stay set, and throws what the future holds. */
+    /**
+     * Waits uninterruptibly for a future, preserving the caller's interrupt status. If the future
+     * failed with an unchecked exception or an error, that cause is thrown unwrapped.
+     */
     public static <T> T await(CompletableFuture<T> future) {
         try {
             return future.join();

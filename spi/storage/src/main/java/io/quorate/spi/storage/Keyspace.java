@@ -1,9 +1,10 @@
 package io.quorate.spi.storage;
 
 /**
- * One ordered map of byte keys inside a state (etcd calls it a bucket).
+ * A named, ordered map of byte keys within a {@link StateStore}; the equivalent of a bbolt bucket
+ * in etcd.
  *
- * @param id stable on disk, 0..255
- * @param name for people
+ * @param id the persistent identifier, from 0 to 255
+ * @param name a human-readable name
  */
 public record Keyspace(int id, String name) {}

@@ -1,9 +1,9 @@
 package io.quorate.spi.storage;
 
 /**
- * Whose log this is, written once at creation.
+ * The cluster and member that a Raft log belongs to. Written once, when the log is created.
  *
- * @param clusterId id of the cluster, unsigned
- * @param memberId id of the member, unsigned
+ * @param clusterId the cluster ID, an unsigned 64-bit number
+ * @param memberId the member ID, an unsigned 64-bit number
  */
 public record LogIdentity(long clusterId, long memberId) {}

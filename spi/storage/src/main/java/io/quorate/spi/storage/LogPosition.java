@@ -1,11 +1,13 @@
 package io.quorate.spi.storage;
 
 /**
- * A position in the Raft log whose effects a state holds.
+ * The index and term of a Raft log entry. A {@link StateStore} records the position of the last
+ * entry that was applied to it.
  *
- * @param index index of the last applied entry, 0 for an empty state
- * @param term its term
+ * @param index the index of the entry, or 0 if no entry has been applied
+ * @param term the term of the entry, or 0 if no entry has been applied
  */
 public record LogPosition(long index, long term) {
+    /** The position of an empty state store. */
     public static final LogPosition NONE = new LogPosition(0, 0);
 }

@@ -1,5 +1,7 @@
 package io.quorate.spi.storage;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,17 +23,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The real file system, on {@link FileChannel}. {@code force(false)} is fdatasync.
+ * The {@link FileIo} for the real file system, based on {@link FileChannel}. Thread-safe.
  *
- * <p>A FileChannel closes itself when a thread that uses it is interrupted. Reads come from any
- * thread, so a read opens the file again and goes on, and the thread keeps its interrupt. Writes
- * and forces do not: after an interrupt nobody knows what was written, so they fail, and backends
- * run them on threads of their own.
+ * <p>A {@code FileChannel} closes itself when a thread that uses it is interrupted. Reads may come
+ * from any thread, so an interrupted read reopens the file, retries and restores the interrupt
+ * status. An interrupted write or sync fails instead, because its outcome is unknown; backends
+ * therefore write on dedicated threads (see {@link IoThread}).
  */
 public final class NioFileIo implements FileIo {
     /**
-     * Linux may cache a file in pieces as large as its writes were, and goes through a whole piece
-     * at each later fsync.
+     * Size of each write during preallocation. It is small because Linux may size page cache folios
+     * to match the writes, and every later fsync processes whole folios.
      */
     private static final int ZERO_WRITE_BYTES = 32 << 10;
 
@@ -99,14 +101,17 @@ public final class NioFileIo implements FileIo {
         return usableSpace(directory);
     }
 
-    /** A file system that does not know its size tells by the write. */
+    /**
+     * Returns the free space, or {@link Long#MAX_VALUE} if the file system reports no size; a full
+     * disk then surfaces as a failed write.
+     */
     private static long usableSpace(Path path) {
         File file = path.toFile();
         long free = file.getUsableSpace();
         return free > 0 || file.getTotalSpace() > 0 ? free : Long.MAX_VALUE;
     }
 
-    /** A lock of the operating system on this file, which is made when it is not there. */
+    /** Acquires an operating system lock on the file, creating the file if necessary. */
     @Override
     public AutoCloseable lock(Path path) throws IOException {
         FileChannel channel =
@@ -116,7 +121,7 @@ public final class NioFileIo implements FileIo {
             FileLock lock = channel.tryLock();
             acquired = lock != null;
         } catch (OverlappingFileLockException e) {
-            throw alreadyLocked(path, "another open store of this process");
+            throw alreadyLocked(path, "another open store in this process");
         } finally {
             if (!acquired) channel.close();
         }
@@ -134,7 +139,10 @@ public final class NioFileIo implements FileIo {
                         + "; stop it, or give this server another data directory");
     }
 
-    /** Java has no type for a full disk: the text of errno is all there is. */
+    /**
+     * Converts a disk-full error to {@link DiskFullException}. Java has no exception type for it,
+     * so the errno message has to be matched.
+     */
     private static IOException translate(IOException e) {
         String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
         boolean full =
@@ -145,16 +153,16 @@ public final class NioFileIo implements FileIo {
     }
 
     /**
-     * Reads through a channel of their own: an interrupt of a reading thread closes the channel
-     * that it reads from, and must not take that of the writer along.
+     * Uses separate channels for reading and writing, because interrupting a reader closes the
+     * channel that it reads from.
      */
     private static final class NioChannel implements Channel {
         private final Path path;
-        // Null for a file that is only read.
-        private final FileChannel writer;
-        // Opened by the first read, replaced when a reader was interrupted; guarded by this for
-        // writing.
-        private volatile FileChannel reader;
+        // Null if the file is read-only.
+        private final @Nullable FileChannel writer;
+        // Opened lazily, and reopened after a reader was interrupted. Writes to the field are
+        // guarded by this.
+        private volatile @Nullable FileChannel reader;
         private boolean closed;
 
         NioChannel(Path path, Mode mode) throws IOException {
@@ -190,7 +198,7 @@ public final class NioFileIo implements FileIo {
                     } catch (ClosedByInterruptException e) {
                         interrupted |= Thread.interrupted();
                     } catch (ClosedChannelException e) {
-                        // Another reader's interrupt closed it under us.
+                        // Another reader was interrupted, which closed the shared channel.
                     }
                     reopen(current);
                 }
@@ -227,12 +235,15 @@ public final class NioFileIo implements FileIo {
             writer().force(metadata);
         }
 
-        /** What is not enough is better not filled up, for others may make do with it. */
+        /**
+         * Fails early if the space cannot suffice, instead of filling the disk and starving smaller
+         * writes.
+         */
         private void requireSpace(long bytes) throws DiskFullException {
             long free = usableSpace(path);
             if (free >= bytes) return;
             throw new DiskFullException(
-                    path + " needs " + bytes + " bytes, " + free + " are left", null);
+                    path + " needs " + bytes + " bytes, but only " + free + " are free", null);
         }
 
         @Override
@@ -246,7 +257,7 @@ public final class NioFileIo implements FileIo {
                             zeros.clear().limit((int) Math.min(ZERO_WRITE_BYTES, end - offset)),
                             offset);
                 }
-                // Bit by bit: one fsync of all of it would hold up those of other files.
+                // Sync incrementally: a single large fsync would delay the fsyncs of other files.
                 sync(false);
             }
         }

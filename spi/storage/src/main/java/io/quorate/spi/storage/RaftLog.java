@@ -2,111 +2,156 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The log and hard state of one Raft group. Laws:
+ * Durable storage for the log entries and hard state of one Raft group.
+ *
+ * <p>The entries and hard state passed to one {@link #append} call form an <em>atomic batch</em>.
+ * Implementations must guarantee the following:
  *
  * <ul>
- *   <li>A unit whose {@link #append} future completed survives a crash (I1).
- *   <li>A crash keeps a prefix of the units appended, each whole.
- *   <li>After a {@link StorageException.FatalException} nothing succeeds until the log is opened
- *       again. A {@link StorageException.CorruptionException} that a read meets may be final too,
- *       and is reported then.
- *   <li>Calls that write never overlap, and each sees what the one before did; but they may come
- *       from different threads, the log's own among them. Any thread reads.
- *   <li>A thread that is interrupted while it appends gets a durable unit or an error, never less.
+ *   <li>A batch whose future has completed successfully survives a crash (invariant I1 in the
+ *       package documentation).
+ *   <li>After a crash, the log contains a prefix of the appended batches, and no partial batch.
+ *   <li>After a {@link StorageException.FatalException}, every call fails until the log is
+ *       reopened. An implementation may also treat a {@link StorageException.CorruptionException}
+ *       during a read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
+ *   <li>An append by an interrupted thread either becomes durable or fails; it is never dropped
+ *       silently.
  * </ul>
+ *
+ * <p>Thread safety: the caller serializes the mutating methods ({@link #initialize}, {@link
+ * #append}, {@link #compact}, {@link #reset}), and each call must see the effects of the previous
+ * one. They may be called from different threads, including the log's own. All other methods may be
+ * called concurrently from any thread.
+ *
+ * <p>After {@link #close}, other methods throw {@link StorageException.ClosedException}.
  */
 @Stable(since = "1.0")
 public interface RaftLog extends AutoCloseable {
     /**
-     * The identity given to {@link #initialize}, or null for a log that has none yet. A log whose
-     * creation was cut short by a crash has none either.
+     * Returns the identity passed to {@link #initialize}, or null if the log has not been
+     * initialized. A log whose initialization was cut short by a crash also returns null.
      */
     LogIdentity identity();
 
     /**
-     * Writes the identity, durable on return. Called once for a new log.
+     * Stores the identity of a new log. The identity is durable on return.
      *
-     * @throws StorageException.NoSpaceException and then the log has none
+     * @throws IllegalArgumentException if the log already has a different identity
+     * @throws StorageException.NoSpaceException if the disk is full; the log remains uninitialized
      */
     void initialize(LogIdentity identity);
 
     /**
-     * Index before the first entry held: 0 for a new log, the point given to compact or reset after
-     * those.
+     * Returns the index that precedes the first retained entry: 0 for a new log, otherwise the
+     * index of the last {@link #compact} or {@link #reset}.
      */
     long baseIndex();
 
-    /** Term of {@link #baseIndex()}. */
+    /** Returns the term of the entry at {@link #baseIndex()}. */
     long baseTerm();
 
-    /** Index of the last entry, durable or not; {@link #baseIndex()} when there is none. */
+    /**
+     * Returns the index of the last entry, whether or not it is durable, or {@link #baseIndex()} if
+     * the log is empty.
+     */
     long lastIndex();
 
-    /** Index up to which append futures have completed. */
+    /**
+     * Returns the highest index up to which the log is durable, that is, up to which the append
+     * futures have completed.
+     */
     long durableIndex();
 
-    /** The hard state last appended, {@link HardState#EMPTY} when none was. */
+    /**
+     * Returns the most recently appended hard state, or {@link HardState#EMPTY} if there is none.
+     */
     HardState hardState();
 
     /**
-     * Term of an entry in [baseIndex, lastIndex], without I/O.
+     * Returns the term of an entry without performing I/O.
      *
-     * @throws IllegalArgumentException outside
+     * @param index an index from {@link #baseIndex()} to {@link #lastIndex()}, both inclusive
+     * @throws IllegalArgumentException if the index is outside that range
      */
     long term(long index);
 
     /**
-     * Appends contiguous entries, a new hard state (or null), or both, as one atomic unit. The
-     * first entry may stand at or below {@link #lastIndex()}: the old suffix from there on is
-     * replaced, never at or below the committed index. The unit is visible to reads on return; the
-     * future completes, in call order, when it is on stable storage. Calls made while a force runs
-     * are grouped into the next. A log may keep units in the heap until they are durable: the
-     * caller bounds how many are under way.
+     * Appends entries, a hard state, or both as one atomic batch, and syncs them to disk
+     * asynchronously. The batch is visible to reads when this method returns.
      *
-     * <p>The future completes on a thread of the log's own: what hangs on it must not block, but
-     * may append, so no lock of the log is held meanwhile. It fails with NoSpace when the unit was
-     * taken back, together with all units appended after it; then the log is as if they had never
-     * been appended, but a crash before the next successful append may bring them back, as it may
-     * with any unit that was not acknowledged.
+     * <p>If the first entry's index is at or below {@link #lastIndex()}, the existing entries from
+     * that index onward are replaced (Raft paper, section 5.3). Committed entries cannot be
+     * replaced.
      *
-     * @throws IllegalArgumentException for a gap, or for a replaced committed entry
-     * @throws StorageException when nothing of the unit was taken
+     * <p>Batches appended while an fsync is in progress share the next one (group commit). An
+     * implementation may buffer batches on the heap until they are durable, so the caller must
+     * limit the number in flight.
+     *
+     * <p>Futures complete in call order, on an internal log thread. Dependent stages must not
+     * block, but they may call this method, so the implementation must not hold a lock while it
+     * completes a future.
+     *
+     * <p>If the future fails with {@link StorageException.NoSpaceException}, this batch and all
+     * later ones have been rolled back, and the log behaves as if they had never been appended.
+     * Like any unacknowledged batch, they may reappear if a crash occurs before the next successful
+     * append.
+     *
+     * @param entries entries with consecutive indexes; may be empty
+     * @param hardState the new hard state, or null to keep the current one
+     * @return a future that completes when the batch is durable
+     * @throws IllegalArgumentException if the entries would leave a gap or replace a committed
+     *     entry
+     * @throws StorageException if the batch was rejected without any effect
      */
-    CompletableFuture<Void> append(List<LogEntry> entries, HardState hardState);
+    CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState hardState);
 
     /**
-     * The entries [from, toExclusive) up to {@code maxBytes} of payload, at least one, their
-     * checksums verified. Entries that were appended are readable before they are durable.
+     * Reads the entries in [from, toExclusive) and verifies their checksums. Appended entries are
+     * readable before they are durable.
      *
-     * @throws IllegalArgumentException for a range that is not held
+     * @param from the first index, greater than {@link #baseIndex()}
+     * @param toExclusive the end of the range, at most {@code lastIndex() + 1}
+     * @param maxBytes the limit on the total payload size; the first entry is returned even if it
+     *     exceeds the limit
+     * @return the longest prefix of the range that fits the limit; empty only if the range is empty
+     * @throws IllegalArgumentException if the log does not contain the whole range
+     * @throws StorageException.CorruptionException if a checksum does not match
      */
     List<LogEntry> read(long from, long toExclusive, long maxBytes);
 
     /**
-     * Drops the entries up to {@code index}, which is at most the state's durable applied index
-     * (I4). Returns at once; the disk space follows in the background, and a crash may bring
-     * entries back. An index at or below the base does nothing.
+     * Discards the entries up to and including {@code index}. Does nothing if the index is at or
+     * below {@link #baseIndex()}.
      *
-     * @throws IllegalArgumentException for an index above {@link #durableIndex()}
+     * <p>This method does not wait for I/O: disk space is reclaimed in the background, and
+     * discarded entries may reappear after a crash.
+     *
+     * @param index at most the index of {@link StateStore#durableApplied()} (invariant I4)
+     * @throws IllegalArgumentException if the index is above {@link #durableIndex()}
      */
     void compact(long index);
 
     /**
-     * Empties the log after a snapshot was installed and gives it this base; durable on return. The
-     * hard state stays, with its commit raised to {@code index}.
+     * Discards all entries and sets the base index and term, after a snapshot has been installed.
+     * The change is durable on return. The hard state is kept, except that its commit index is
+     * raised to at least {@code index}.
      *
-     * @throws StorageException.NoSpaceException and then the log is as it was
+     * @param index the index of the snapshot
+     * @param term the term of the snapshot
+     * @throws StorageException.NoSpaceException if the disk is full; the log is unchanged
      */
     void reset(long index, long term);
 
-    /** Bytes on disk. */
+    /** Returns the disk space that the log occupies, in bytes. */
     long sizeOnDisk();
 
-    /** Waits for what was appended, then releases everything. A second call does nothing. */
+    /** Waits for pending appends and releases all resources. Idempotent. */
     @Override
     void close();
 }

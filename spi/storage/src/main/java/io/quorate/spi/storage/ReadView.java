@@ -2,26 +2,36 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
-/** The state as of one commit. Safe for several threads; must be closed, from any thread. */
+/**
+ * A consistent, read-only snapshot of a {@link StateStore} as of one commit. Thread-safe. A view
+ * must be closed, and may be closed from any thread.
+ */
 @Stable(since = "1.0")
 public interface ReadView extends AutoCloseable {
-    /** The position that this view shows. */
+    /** Returns the log position of the commit that this view shows. */
     LogPosition applied();
 
     /**
-     * The value, or null. The array is the caller's to read, not to change.
+     * Returns the value of a key, or null if the key is absent. The caller must not modify the
+     * array.
      *
-     * @throws StorageException.ClosedException after close
-     * @throws StorageException.CorruptionException when the bytes are not what was written
+     * @throws StorageException.ClosedException if the view is closed
+     * @throws StorageException.CorruptionException if stored data is corrupt
      */
     byte[] get(Keyspace keyspace, byte[] key);
 
     /**
-     * Keys in [from, toExclusive), unsigned lexicographic; a null bound is open. A cursor is used
-     * by one thread and is valid until the view closes.
+     * Returns a cursor over the keys in [from, toExclusive), in unsigned lexicographic order. The
+     * cursor is not thread-safe, and is valid until this view is closed.
+     *
+     * @param keyspace the keyspace to scan
+     * @param from the inclusive lower bound, or null for none
+     * @param toExclusive the exclusive upper bound, or null for none
+     * @param descending whether to iterate from the highest key to the lowest
      */
     Cursor cursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending);
 
+    /** Releases the view and invalidates its cursors. Idempotent. */
     @Override
     void close();
 }

@@ -2,33 +2,45 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
-/** A whole state on its way in, as a sorted feed in bounded memory. Used by one thread. */
+/**
+ * Replaces the content of a {@link StateStore} with a snapshot, which is streamed in key order and
+ * in bounded memory.
+ *
+ * <p>Obtain an installer from {@link StateStore#beginInstall}, call {@link #put} for every record,
+ * optionally {@link #prepare}, and then {@link #commit}. Always close it. Not thread-safe.
+ */
 @Stable(since = "1.0")
 public interface SnapshotInstaller extends AutoCloseable {
     /**
-     * Keyspaces in order of id, keys ascending inside each; nothing after {@link #prepare}. Blocks
-     * to hold back a fast feeder. The arrays belong to the store.
+     * Adds a record. Keyspaces must be added in ascending order of ID, and keys in strictly
+     * ascending order within each keyspace. Must not be called after {@link #prepare}.
      *
-     * @throws IllegalArgumentException for a key out of order
+     * <p>May block to apply backpressure. The store takes ownership of both arrays.
+     *
+     * @throws IllegalArgumentException if the record is out of order
      */
     void put(Keyspace keyspace, byte[] key, byte[] value);
 
     /**
-     * Everything was fed: writes what is left of it, so that {@link #commit} needs next to no space
-     * and time. The engine calls it before it tells Raft of a snapshot, which cannot be refused
-     * afterwards. By default all is left to the commit.
+     * Ends the input and writes out any buffered records, so that {@link #commit} needs almost no
+     * time or disk space. The engine calls this before it hands the snapshot to Raft, because the
+     * snapshot can no longer be rejected after that. The default implementation does nothing and
+     * leaves all work to the commit.
      *
-     * @throws StorageException.NoSpaceException when the new state does not fit; only a close may
-     *     follow
+     * @throws StorageException.NoSpaceException if the snapshot does not fit on disk; only {@link
+     *     #close} may be called afterwards
      */
     default void prepare() {}
 
     /**
-     * Swaps the new state in, atomically and durably. Views opened before still show the old one.
+     * Atomically replaces the state with the snapshot. The new state is durable on return. Views
+     * that were opened earlier continue to show the old state.
      */
     void commit();
 
-    /** Without a commit, forgets everything fed. */
+    /**
+     * Releases the installer. If {@link #commit} was not called, all added records are discarded.
+     */
     @Override
     void close();
 }

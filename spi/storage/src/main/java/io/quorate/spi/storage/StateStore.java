@@ -5,80 +5,116 @@ import io.quorate.spi.plugin.Stable;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Ordered byte-key keyspaces that change only by whole batches. Laws:
+ * Storage for the replicated state machine: a set of ordered {@link Keyspace keyspaces} that are
+ * modified only by atomic batches.
+ *
+ * <p>Implementations must guarantee the following:
  *
  * <ul>
- *   <li>A batch and its {@link LogPosition} position become visible together and survive a crash
- *       together (I2).
- *   <li>A crash comes back to the effect of a prefix of the committed batches, never older than
- *       {@link #durableApplied()}.
- *   <li>A view sees exactly the batches committed before it was opened, whatever happens later.
- *   <li>After a {@link StorageException.FatalException}, also from a view, no call of the store
- *       succeeds until it is opened again. Views that are open may go on. A backend may take a
- *       {@link StorageException.CorruptionException} that a read meets for as final; it reports it
- *       then.
- *   <li>One thread commits; any thread opens and reads views.
+ *   <li>A batch and its {@link LogPosition} become visible atomically and survive a crash
+ *       atomically (invariant I2 in the package documentation).
+ *   <li>After a crash, the store contains the effect of a prefix of the committed batches, up to at
+ *       least {@link #durableApplied()}.
+ *   <li>A {@link ReadView} sees exactly the batches that were committed before it was opened,
+ *       regardless of later operations.
+ *   <li>After a {@link StorageException.FatalException}, including one thrown by a view, every call
+ *       on the store fails until it is reopened. Views that are already open may continue to work.
+ *       An implementation may also treat a {@link StorageException.CorruptionException} during a
+ *       read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
  * </ul>
+ *
+ * <p>Thread safety: one thread at a time commits; any thread may open and read views concurrently.
+ *
+ * <p>After {@link #close}, other methods throw {@link StorageException.ClosedException}.
  */
 @Stable(since = "1.0")
 public interface StateStore extends AutoCloseable {
-    /** Position of the last commit, durable or not. */
+    /**
+     * Returns the position of the last commit, whether or not it is durable, or {@link
+     * LogPosition#NONE} for a new store.
+     */
     LogPosition applied();
 
-    /** Position that a crash now would come back to, or later. */
+    /**
+     * Returns the position of the last commit that is known to be durable. After a crash, the store
+     * recovers to this position or a later one.
+     */
     LogPosition durableApplied();
 
     /**
-     * Applies the batch and its position as one atomic unit, visible to new views on return. The
-     * index must not decrease. With {@link Durability#SYNC} the future completes when the unit, and
-     * all before it, are on stable storage; with {@link Durability#LAZY} it is complete on return
-     * and the backend forces when it sees fit. The future of a force completes on the store's own
-     * thread: what hangs on it must not block.
+     * Applies a batch and records its log position atomically. The changes are visible to new views
+     * when this method returns.
      *
-     * <p>When the future of a force fails with NoSpace, the unit is visible but not durable, as if
-     * it had been committed lazily; a later force tries again for all. A backend that can hold no
-     * more throws NoSpace itself, with nothing taken.
+     * <p>With {@link Durability#SYNC}, the future completes on an internal store thread when this
+     * commit and all earlier ones are durable; dependent stages must not block. With {@link
+     * Durability#LAZY}, the future is already complete, and the backend decides when to sync.
      *
-     * @throws IllegalArgumentException for a decreasing index
+     * <p>If the future fails with {@link StorageException.NoSpaceException}, the commit remains
+     * visible but is not durable, as if it had been lazy. The next synced commit retries it.
+     *
+     * @param batch the changes, which may be empty; the store takes ownership of their arrays
+     * @param position the last log entry that the state reflects after this batch
+     * @param durability whether to sync
+     * @return a future that completes when the requested durability is reached
+     * @throws IllegalArgumentException if the index is lower than that of the previous commit
+     * @throws StorageException.NoSpaceException if the backend cannot accept more data; the batch
+     *     had no effect
      */
     CompletableFuture<Void> commit(WriteBatch batch, LogPosition position, Durability durability);
 
-    /** A point-in-time view: cheap to open, blocks nobody. */
+    /**
+     * Opens a point-in-time view, which the caller must close. Opening a view is cheap, and open
+     * views block neither commits nor other readers.
+     */
     ReadView view();
 
     /**
-     * Starts to replace the whole state. The old state stays readable and intact until {@link
-     * SnapshotInstaller#commit()}. Commits go on meanwhile but are lost with the old state.
+     * Starts replacing the entire state with a snapshot. The old state remains readable and intact
+     * until {@link SnapshotInstaller#commit()}. Commits are still accepted in the meantime, but are
+     * discarded with the old state.
      *
-     * @throws IllegalStateException while another install is open
+     * @param position the last log entry that the snapshot includes
+     * @throws IllegalStateException if another installer is open
      */
     SnapshotInstaller beginInstall(LogPosition position);
 
     /**
-     * Bytes allocated on disk, or about to be for what was committed lazily (or in the heap, for a
-     * backend that lives there).
+     * Returns the allocated disk space in bytes, including the space that lazy commits are about to
+     * occupy. An in-memory backend returns its heap usage. This corresponds to etcd's {@code
+     * dbSize}.
      */
     long sizeOnDisk();
 
-    /** Bytes that hold live data. */
+    /**
+     * Returns the size of the live data in bytes. This corresponds to etcd's {@code dbSizeInUse}.
+     */
     long sizeInUse();
 
-    /** Gives freed space back to the file system; may hold up commits, never views. */
+    /** Returns unused space to the file system. May block commits, but never views. */
     void defragment();
 
     /**
-     * Reads everything durable and throws {@link StorageException.CorruptionException} at the first
-     * bad byte.
+     * Reads all durable data and checks its integrity.
+     *
+     * @throws StorageException.CorruptionException at the first corrupt byte
      */
     void verify();
 
-    /** Releases everything; what was committed lazily may be lost. A second call does nothing. */
+    /** Releases all resources. Lazy commits that are not yet durable may be lost. Idempotent. */
     @Override
     void close();
 
-    /** When a commit is on stable storage. */
+    /** The durability that a {@link StateStore#commit} requests. */
     enum Durability {
+        /**
+         * The backend syncs the commit at a time of its choosing. If a crash loses the commit, the
+         * engine replays it from the Raft log.
+         */
         LAZY,
+        /**
+         * The commit's future completes only after this commit and all earlier ones have been
+         * synced to disk.
+         */
         SYNC
     }
 }

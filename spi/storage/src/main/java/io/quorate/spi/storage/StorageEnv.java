@@ -6,53 +6,64 @@ import io.quorate.spi.plugin.Stable;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 
-/** What the engine hands to a provider when it opens a store. */
+/**
+ * The resources and callbacks that the engine passes to a {@link StorageProvider} when it opens a
+ * log or a state store.
+ */
 @Stable(since = "1.0")
 public interface StorageEnv {
-    /** Private directory of this part; it exists and nobody else writes there. */
+    /**
+     * Returns the data directory. It exists, and is used exclusively by this log or state store.
+     */
     Path directory();
 
     /**
-     * The seam for all file access of backends in pure Java; the contract suite puts a faulty disk
-     * here.
+     * Returns the file system to use. Pure Java backends should perform all file access through it,
+     * so that the TCK can inject disk faults.
      */
     FileIo io();
 
     /**
-     * The backend's own settings; it reads what it knows and calls {@link
-     * Settings#rejectUnknown()}.
+     * Returns the backend's settings. The backend reads those that it supports and then calls
+     * {@link Settings#rejectUnknown()}.
      */
     Settings settings();
 
     /**
-     * For background work such as compaction; tasks may block. Its threads may be interrupted at
-     * shutdown, so a backend that writes files does so on threads of its own.
+     * Returns an executor for background work such as compaction. Tasks may block. Its threads may
+     * be interrupted at shutdown, so file writes belong on a dedicated thread such as an {@link
+     * IoThread}.
      */
     Executor background();
 
     /**
-     * Reports a failure that is final, {@link StorageException.FatalException} or {@link
-     * StorageException.CorruptionException}, also one found outside a call. The engine stops the
-     * member.
+     * Reports an unrecoverable failure, including one detected by a background thread. The engine
+     * stops the member in response.
      *
-     * <p>A full disk is not final. Background work that finds no room, such as a merge, is not
-     * reported: the backend lets it wait and tries again by itself, after its next flush or when it
-     * has freed space. To stop the member would only keep it from freeing some.
+     * <p>Do not report a full disk. Background work that runs out of space, such as an SSTable
+     * compaction, must be retried by the backend after its next flush or once it has freed space.
+     * Stopping the member would only prevent it from freeing space.
+     *
+     * @param failure a {@link StorageException.FatalException} or a {@link
+     *     StorageException.CorruptionException}
      */
     void reportFailure(StorageException failure);
 
     /**
-     * A duration observed by the backend, in nanoseconds; the engine publishes it as a histogram.
+     * Records the duration of an operation, which the engine exports in a latency histogram.
+     *
+     * @param timing the operation
+     * @param nanos its duration in nanoseconds
      */
     void observe(Timing timing, long nanos);
 
-    /** What a backend times. */
+    /** The operations whose latency a backend reports. */
     enum Timing {
         /** One fsync of the Raft log. */
         LOG_FSYNC,
-        /** One write of a group of units to the Raft log, without its fsync. */
+        /** One group-commit write to the Raft log, excluding its fsync. */
         LOG_WRITE,
-        /** One durable commit of the state. */
+        /** One synced commit to the state store. */
         STATE_COMMIT
     }
 }

@@ -4,7 +4,7 @@ import io.quorate.spi.plugin.Stable;
 
 import java.io.IOException;
 
-/** Everything a backend throws. The subtype decides what the engine does next. */
+/** The base class of all storage failures. The subclass determines how the engine reacts. */
 @Stable(since = "1.0")
 public abstract sealed class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -14,11 +14,12 @@ public abstract sealed class StorageException extends RuntimeException {
     }
 
     /**
-     * What an I/O error means: a full disk is {@link NoSpaceException}; any other failure leaves
-     * the outcome unknown, so it is {@link FatalException}.
+     * Converts an I/O error. A full disk becomes {@link NoSpaceException}. Any other error leaves
+     * the outcome unknown and becomes {@link FatalException}.
      *
-     * @param operation what was tried and on which file, such as {@code cannot write
-     *     /data/log/1.wal}
+     * @param operation the start of the message, naming the operation and the file, such as {@code
+     *     cannot write /data/log/1.wal}
+     * @param e the cause
      */
     public static StorageException of(String operation, IOException e) {
         if (e instanceof FileIo.DiskFullException) {
@@ -31,7 +32,8 @@ public abstract sealed class StorageException extends RuntimeException {
     }
 
     /**
-     * Nothing of the failed call took effect and the store stays usable; the engine raises NOSPACE.
+     * Signals that the disk is full. The failed call had no effect, and the store remains usable.
+     * The engine raises the NOSPACE alarm.
      */
     public static final class NoSpaceException extends StorageException {
         private static final long serialVersionUID = 1;
@@ -41,19 +43,22 @@ public abstract sealed class StorageException extends RuntimeException {
         }
     }
 
-    /** Durable bytes are not what was written. Never repaired by dropping acknowledged data. */
+    /**
+     * Signals that durable data differs from what was written. A backend must never repair
+     * corruption by dropping acknowledged data.
+     */
     public static final class CorruptionException extends StorageException {
         private static final long serialVersionUID = 1;
 
-        /** The message names the file and the offset. */
+        /** Creates an exception whose message should name the file and the offset. */
         public CorruptionException(String message, Throwable cause) {
             super(message, cause);
         }
     }
 
     /**
-     * An fsync failed, or an I/O error left the outcome unknown: every later call throws until a
-     * restart.
+     * Signals a failed fsync, or another I/O error with an unknown outcome. Every later call fails
+     * until the store is reopened.
      */
     public static final class FatalException extends StorageException {
         private static final long serialVersionUID = 1;
@@ -63,7 +68,10 @@ public abstract sealed class StorageException extends RuntimeException {
         }
     }
 
-    /** Another process, or another open store of this one, holds the directory. */
+    /**
+     * Signals that the directory is locked by another process, or by another open store in this
+     * process.
+     */
     public static final class LockedException extends StorageException {
         private static final long serialVersionUID = 1;
 
@@ -72,7 +80,10 @@ public abstract sealed class StorageException extends RuntimeException {
         }
     }
 
-    /** The directory was written by another backend or format; the message says by which. */
+    /**
+     * Signals that the directory was written by another backend or in an unsupported format. The
+     * message says which.
+     */
     public static final class IncompatibleFormatException extends StorageException {
         private static final long serialVersionUID = 1;
 
@@ -81,7 +92,7 @@ public abstract sealed class StorageException extends RuntimeException {
         }
     }
 
-    /** A call after {@code close}. */
+    /** Signals that a log, store, view or installer was used after it was closed. */
     public static final class ClosedException extends StorageException {
         private static final long serialVersionUID = 1;
 

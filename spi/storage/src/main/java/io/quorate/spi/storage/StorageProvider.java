@@ -6,68 +6,80 @@ import io.quorate.spi.plugin.Stable;
 import java.util.Set;
 
 /**
- * A storage plugin, found with {@link java.util.ServiceLoader}. It may hold the Raft log, the
- * state, or both; a server may take the two from different providers.
+ * The entry point of a storage plugin, discovered with {@link java.util.ServiceLoader}. A plugin
+ * implements the Raft log, the state store, or both; a server can combine parts from different
+ * plugins.
  */
 @Stable(since = "1.0")
 public interface StorageProvider extends Plugin {
-    /** The version of this SPI; a provider built for another major version is refused. */
+    /**
+     * The major version of this SPI. The server rejects a provider that was built against another
+     * major version.
+     */
     int SPI_MAJOR = 1;
 
-    /** Counts what was added within the major version; one built for a later one is refused. */
+    /**
+     * The minor version of this SPI, which increases with backward-compatible additions. The server
+     * rejects a provider that was built against a later minor version.
+     */
     int SPI_MINOR = 0;
 
     /**
-     * The SPI major version that the provider was built for: {@code return SPI_MAJOR;}. The
-     * compiler copies the constant into the provider, so that it tells the version it was built
-     * with and not the server's; this is why there is no default.
+     * Returns the SPI major version that this provider was built against. Implement it as {@code
+     * return SPI_MAJOR;}: the compiler inlines the constant into the provider. A default method
+     * would return the server's version instead.
      */
     int spiMajor();
 
     /**
-     * The minor version, in the same way: {@code return SPI_MINOR;}. A provider that does not tell
-     * it passes for one of the first; when it calls what an older server lacks, that is noticed as
-     * late as the call.
+     * Returns the SPI minor version that this provider was built against. Implement it as {@code
+     * return SPI_MINOR;}. With the default of 0, a provider that needs a newer API is not rejected
+     * at startup, and fails only when it calls that API.
      */
     default int spiMinor() {
         return 0;
     }
 
-    /** The halves it can hold. */
+    /** Returns the parts that this provider implements. */
     Set<Part> parts();
 
-    /** Static promises, judged by the contract suite. */
+    /** Returns the limits and guarantees of this provider, which the TCK verifies. */
     Capabilities capabilities();
 
     /**
-     * Opens the Raft log in {@code env.directory()}, creating it when the directory is empty, and
-     * recovers it.
+     * Opens the Raft log in {@code env.directory()} and performs crash recovery. Creates a new log
+     * if the directory is empty. Called only if {@link #parts()} contains {@link Part#LOG}.
      *
-     * @throws StorageException.CorruptionException when durable bytes are not what was written
-     * @throws StorageException.LockedException when another process or another open store holds the
-     *     directory
+     * @throws StorageException.CorruptionException if durable data is corrupt or missing
+     * @throws StorageException.LockedException if another process or another open store holds the
+     *     directory lock
+     * @throws StorageException.IncompatibleFormatException if the directory holds data of another
+     *     plugin or format
      */
     RaftLog openLog(StorageEnv env);
 
-    /** Opens the state in {@code env.directory()}; the errors are those of {@link #openLog}. */
+    /**
+     * Opens the state store in {@code env.directory()} and performs crash recovery. Creates a new
+     * store if the directory is empty. Called only if {@link #parts()} contains {@link Part#STATE}.
+     * Throws the same exceptions as {@link #openLog}.
+     */
     StateStore openState(StorageEnv env);
 
-    /** The halves of storage. */
+    /** The two parts of a member's storage: the {@link RaftLog} and the {@link StateStore}. */
     enum Part {
         LOG,
         STATE
     }
 
     /**
-     * Static promises of a backend.
+     * The fixed limits and guarantees of a backend.
      *
-     * @param maxKeyBytes largest key, at least 32 KiB
-     * @param maxValueBytes largest value, at least 8 MiB
-     * @param maxBatchBytes largest {@link WriteBatch}, at least 64 MiB
-     * @param durable whether a completed force survives the process; only throw-away backends say
-     *     no
-     * @param stateInHeap whether the whole state lives in the heap, so that its size is bound by
-     *     -Xmx
+     * @param maxKeyBytes the maximum key size; at least 32 KiB
+     * @param maxValueBytes the maximum value size; at least 8 MiB
+     * @param maxBatchBytes the maximum size of a {@link WriteBatch}; at least 64 MiB
+     * @param durable whether synced data survives the process; false only for ephemeral backends
+     * @param stateInHeap whether the entire state is kept on the heap, so that {@code -Xmx} limits
+     *     its size
      */
     record Capabilities(
             int maxKeyBytes,

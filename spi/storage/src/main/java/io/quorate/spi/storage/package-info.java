@@ -1,23 +1,26 @@
 /**
- * What a member keeps on disk, in two halves that plugins hold: {@link
- * io.quorate.spi.storage.RaftLog}, the changes in the order that all members agree on, and {@link
- * io.quorate.spi.storage.StateStore}, what they lead to. A plugin offers one or both by a {@link
- * io.quorate.spi.storage.StorageProvider}. The halves may come from different plugins and are never
- * written together; the member keeps them in order by five invariants:
+ * The storage SPI. A member's persistent data has two parts: the {@link
+ * io.quorate.spi.storage.RaftLog}, which holds the replicated commands in their agreed order, and
+ * the {@link io.quorate.spi.storage.StateStore}, which holds the result of applying them. A plugin
+ * implements one or both and registers a {@link io.quorate.spi.storage.StorageProvider}.
+ *
+ * <p>The two parts may come from different plugins and are never written in one transaction. Five
+ * invariants keep them consistent. Backends guarantee the first two, and the engine the others:
  *
  * <ul>
  *   <li><b>I1</b> (log): an append whose future has completed survives a crash.
- *   <li><b>I2</b> (state): the state at position <i>i</i> is the effect of all entries up to
- *       <i>i</i>; a batch and its position are one unit.
- *   <li><b>I3</b> (member): only entries that are durable here are applied, so the state is never
- *       ahead of the log, but for I5.
- *   <li><b>I4</b> (member): the log is compacted only up to the state's durable position, so that
- *       what a crash takes from the state is replayed.
- *   <li><b>I5</b> (member): a state that came whole is durable before the log is reset to it; a
- *       crash between the two shows a state ahead of its log, and the reset is made again.
+ *   <li><b>I2</b> (state store): the state at position <i>i</i> is the result of applying all
+ *       entries up to <i>i</i>. A batch and its position are committed atomically.
+ *   <li><b>I3</b> (engine): only locally durable entries are applied, so the state is never ahead
+ *       of the log, except as described in I5.
+ *   <li><b>I4</b> (engine): the log is compacted only up to the durable position of the state, so
+ *       commits that a crash loses can be replayed.
+ *   <li><b>I5</b> (engine): an installed snapshot is durable before the log is reset to its
+ *       position. A crash between the two steps leaves the state ahead of the log, and recovery
+ *       repeats the reset.
  * </ul>
  *
- * <p>A <i>unit</i> is what one call of {@code append} writes, whole or not at all; to <i>force</i>
- * is to have the disk confirm (fsync).
+ * <p>In this package, <i>durable</i> means synced to stable storage with fsync or fdatasync, and
+ * sizes are in bytes.
  */
 package io.quorate.spi.storage;

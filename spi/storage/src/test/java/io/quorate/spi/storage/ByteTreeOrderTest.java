@@ -12,7 +12,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** The tree against a TreeMap. */
+/** Compares {@link ByteTree} with a {@link TreeMap} under different insertion orders. */
 class ByteTreeOrderTest {
     private final ByteTree.Editor<Integer> tree = ByteTree.<Integer>empty().edit();
     private final NavigableMap<byte[], Integer> model = new TreeMap<>(Arrays::compareUnsigned);

@@ -61,7 +61,7 @@ class ByteTreeTest {
         List<TreeMap<byte[], Integer>> models = new ArrayList<>();
         for (int batch = 0; batch < 60; batch++) {
             ByteTree.Editor<Integer> editor = tree.edit();
-            // Phases of growing and of shrinking, down to nothing.
+            // Alternate between growing the tree and shrinking it until it is empty.
             boolean growing = batch / 15 % 2 == 0;
             for (int i = random.nextInt(80); i >= 0; i--) {
                 byte[] key = randomKey(random, alphabetSize);

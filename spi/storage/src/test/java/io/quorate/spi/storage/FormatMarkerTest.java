@@ -46,7 +46,7 @@ class FormatMarkerTest {
         new FormatMarker("file", Part.LOG, 3).verifyOrCreate(io, directory);
         assertEquals(
                 directory
-                        + " was written by \"file\" format 3; this server knows formats up to 2."
+                        + " was written by \"file\" format 3; this server supports formats up to 2."
                         + " Start the release that wrote it, or a later one.",
                 rejectionMessage(new FormatMarker("file", Part.LOG, 2)));
         assertEquals(

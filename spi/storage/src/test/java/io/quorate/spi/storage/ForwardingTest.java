@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A method that an interface gains later, as a default, must not stop at the wrapper. */
+/**
+ * Verifies that the decorators forward every interface method, including default methods that are
+ * added later.
+ */
 class ForwardingTest {
     private final List<String> calls = new ArrayList<>();
 
@@ -54,7 +57,7 @@ class ForwardingTest {
         return method.getName() + Arrays.toString(method.getParameterTypes());
     }
 
-    /** 0, false or null. */
+    /** Returns the default value of a type: 0, false or null. */
     private static Object defaultValue(Class<?> type) {
         return type == void.class ? null : Array.get(Array.newInstance(type, 1), 0);
     }

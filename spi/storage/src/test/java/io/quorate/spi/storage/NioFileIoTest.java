@@ -36,7 +36,7 @@ class NioFileIoTest {
                 ByteBuffer target = ByteBuffer.allocate(5);
                 assertEquals(5, channel.read(target, 0));
                 assertArrayEquals("hello".getBytes(), target.array());
-                assertTrue(Thread.interrupted(), "the interrupt is the thread's own business");
+                assertTrue(Thread.interrupted(), "the interrupt status must be preserved");
             }
         }
     }

@@ -7,16 +7,18 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Serves connections that came to a peer address and speak HTTP/1.1: etcd answers a few pages
- * there, which tools and joining members ask for.
+ * Serves HTTP/1.1 connections that arrive on a peer address. etcd exposes a few HTTP endpoints
+ * there, which tools and joining members use.
  */
 @Stable(since = "1.0")
 public interface HttpFallback {
     /**
-     * Serves one connection to its end on the calling thread, which may block. The transport closes
-     * it afterwards.
+     * Serves one connection until it ends. Runs on the calling thread and may block. The transport
+     * closes the connection afterwards.
      *
-     * @param in from its first byte on
+     * @param in the connection's input, starting at its first byte
+     * @param out the connection's output
+     * @throws IOException if the connection fails
      */
     void serve(InputStream in, OutputStream out) throws IOException;
 }

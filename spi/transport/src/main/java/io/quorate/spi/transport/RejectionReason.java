@@ -1,15 +1,18 @@
 package io.quorate.spi.transport;
 
-/** Why two members do not talk. */
+/** The reason why a peer connection was rejected. */
 public enum RejectionReason {
-    /** The other one belongs to another cluster (EX-08). */
+    /** The remote member belongs to another cluster. */
     CLUSTER_ID_MISMATCH,
-    /** Somebody else than the wanted member listens there. */
+    /** The member that listens at the address is not the intended one. */
     MEMBER_ID_MISMATCH,
-    /** The member that connects was removed from the cluster (PE-13). */
+    /** The connecting member has been removed from the cluster. */
     REMOVED,
-    /** Their versions do not go together (PE-12). */
+    /** The members run incompatible versions. */
     INCOMPATIBLE_VERSION,
-    /** They speak different protocols, most likely because they use different transports. */
+    /**
+     * The members speak different protocols, most likely because they use different transport
+     * plugins.
+     */
     OTHER_TRANSPORT
 }

@@ -5,18 +5,19 @@ import io.quorate.spi.plugin.Stable;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** The content of a snapshot on its way out. Used by one thread. */
+/** The content of an outgoing snapshot. Not thread-safe. */
 @Stable(since = "1.0")
 public interface SnapshotBody extends AutoCloseable {
     /**
-     * Writes everything. Called at most once. The stream blocks while the receiver is slow.
+     * Writes the entire snapshot. Called at most once.
      *
-     * @throws IOException what the stream threw, or what makes the snapshot unusable; the receiver
-     *     then hears of it and takes nothing
+     * @param out blocks while the receiver applies backpressure
+     * @throws IOException if {@code out} fails or the snapshot cannot be produced; the receiver is
+     *     notified and discards what it has received
      */
     void writeTo(OutputStream out) throws IOException;
 
-    /** Releases what it reads from. A second call does nothing. */
+    /** Releases the underlying resources. Idempotent. */
     @Override
     void close();
 }

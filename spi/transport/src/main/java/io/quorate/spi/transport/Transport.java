@@ -8,65 +8,73 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The way to the other members. It carries bytes and knows nothing of what they mean. Laws:
+ * Carries opaque messages and snapshots between cluster members. Thread-safe.
+ *
+ * <p>Contract:
  *
  * <ul>
- *   <li>{@link #send} never blocks and never throws, whatever the peer does: raft's thread calls
- *       it. Raft copes with messages that are lost, doubled or out of order, so a transport drops
- *       what it cannot deliver soon, and says so by {@link TransportHandler#onUnreachable}.
- *   <li>What arrives is what was sent, whole and unchanged, by a member of the same cluster.
- *   <li>Memory is bounded for each peer. A peer that hangs costs nobody else anything.
- *   <li>A peer that cannot be reached is tried again and again, with growing pauses of a bounded
- *       length, until it is removed.
- *   <li>A snapshot travels beside the messages and never holds them up.
- *   <li>Members of another cluster, of another transport and of an incompatible version are refused
- *       on both sides, with a sentence that says what to do.
+ *   <li>{@link #send} never blocks and never throws, regardless of the peer's behavior, because the
+ *       Raft event loop calls it. Raft tolerates lost, duplicated and reordered messages, so a
+ *       transport drops messages that it cannot deliver promptly and reports this through {@link
+ *       TransportHandler#onUnreachable}.
+ *   <li>A delivered message is complete, unmodified, and was sent by a member of the same cluster.
+ *   <li>Memory use is bounded per peer. A stalled peer does not affect other peers.
+ *   <li>The transport reconnects to an unreachable peer, with increasing but bounded backoff, until
+ *       the peer is removed.
+ *   <li>Snapshots are transferred concurrently with messages and never delay them.
+ *   <li>A connection to a member of another cluster, with another transport or with an incompatible
+ *       version is rejected on both sides, with a message that tells the operator what to do.
  * </ul>
- *
- * All methods are safe for any thread.
  */
 @Stable(since = "1.0")
 public interface Transport extends AutoCloseable {
-    /** Begins to connect to a peer; for one that is known, from its new URLs on. */
+    /** Adds a peer and starts connecting to it. If the peer is already known, replaces its URLs. */
     void putPeer(Peer peer);
 
-    /** Drops a peer and all that was on its way to it. Unknown ids are ignored. */
+    /** Removes a peer and discards everything queued for it. Unknown IDs are ignored. */
     void removePeer(long memberId);
 
     /**
-     * Hands a message over for delivery, at most once and not for sure. To an id that was not
-     * {@link #putPeer} it goes nowhere. The array belongs to the transport from now on.
+     * Queues a message for best-effort, at-most-once delivery. Never blocks.
+     *
+     * @param to the recipient's member ID; the message is dropped unless that peer was added with
+     *     {@link #putPeer}
+     * @param message the payload; ownership of the array passes to the transport
      */
     void send(long to, byte[] message);
 
     /**
-     * As {@link #send} for each in turn. A transport may put them into one write. The list stays
-     * the caller's.
+     * Queues several messages, as if by calling {@link #send} for each in order. A transport may
+     * combine them into one write. The caller retains ownership of the list.
      */
     default void sendAll(long to, List<byte[]> messages) {
         for (byte[] message : messages) send(to, message);
     }
 
     /**
-     * Streams a snapshot to a peer, beside the messages. Returns at once; the body is written from
-     * a thread of the transport.
+     * Streams a snapshot to a peer, concurrently with messages. Returns immediately; the body is
+     * written on a transport thread.
      *
-     * @param header small; what the receiver sees first
-     * @param body closed when it was written, or when it will not be
-     * @return completes when the receiver has taken all of it and said so; exceptionally with a
-     *     {@link TransportException} when not, which includes a body that failed
+     * @param to the recipient's member ID
+     * @param header a small header, which the receiver gets before the body
+     * @param body closed by the transport once it has been written or the transfer has failed
+     * @return a future that completes when the receiver has acknowledged the entire snapshot. It
+     *     fails with a {@link TransportException} otherwise, including when the body throws
      */
     CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body);
 
-    /** {@link System#nanoTime} since when messages get through to a peer; empty when none do. */
+    /**
+     * Returns the {@link System#nanoTime} since which messages to the peer have been deliverable,
+     * or empty if the peer is not connected.
+     */
     OptionalLong connectedSince(long memberId);
 
-    /** Where peers are accepted, in the order of {@link TransportEnv#listenAddresses()}. */
+    /** Returns the bound addresses, in the order of {@link TransportEnv#listenAddresses()}. */
     List<InetSocketAddress> addresses();
 
     /**
-     * Ends all connections and frees the addresses. The handler hears nothing after it returns. A
-     * second call does nothing.
+     * Closes all connections and unbinds the addresses. The handler is not called after this method
+     * returns. Idempotent.
      */
     @Override
     void close();

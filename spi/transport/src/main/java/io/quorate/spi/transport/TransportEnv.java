@@ -7,60 +7,67 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 
-/** What the server gives to a transport. */
+/** The configuration and services that the server provides to a transport. */
 @Stable(since = "1.0")
 public interface TransportEnv {
-    /** Unsigned; members of another cluster are refused. */
+    /** Returns the unsigned cluster ID. Members with another cluster ID must be rejected. */
     long clusterId();
 
-    /** This member, as it describes itself to those it connects to. */
+    /** Returns the local member, as it identifies itself to the peers that it connects to. */
     Peer self();
 
     /**
-     * Release of this server, such as {@code 3.7.1}. Members whose major versions differ refuse
-     * each other.
+     * Returns the server version, such as {@code 3.7.1}. Members with different major versions must
+     * reject each other.
      */
     String version();
 
-    /** Addresses to bind; port 0 lets the system choose. */
+    /** Returns the TCP addresses to bind. Port 0 selects an ephemeral port. */
     List<InetSocketAddress> listenAddresses();
 
     /**
-     * Sockets of the file system to bind as well: {@code unix://PATH}, or {@code unixs://PATH} for
-     * TLS. Empty unless the provider is {@linkplain TransportProvider#supportsUnixSockets able to}.
+     * Returns the Unix domain sockets to bind in addition: {@code unix://PATH}, or {@code
+     * unixs://PATH} for TLS. Empty unless the provider {@linkplain
+     * TransportProvider#supportsUnixSockets supports them}.
      */
     default List<String> unixListenUrls() {
         return List.of();
     }
 
     /**
-     * Whether other sockets may be bound to the ports of {@link #listenAddresses()} while these are
-     * ({@code SO_REUSEPORT}).
+     * Returns whether to bind the addresses of {@link #listenAddresses()} with {@code
+     * SO_REUSEPORT}.
      */
     default boolean reusePort() {
         return false;
     }
 
     /**
-     * Whether one of {@link #listenAddresses()} takes TLS alone; the others take plain connections
-     * alone.
+     * Returns whether a listen address accepts only TLS connections. Otherwise it accepts only
+     * plaintext connections.
      *
-     * @param index its place in the list
+     * @param index the index of the address in {@link #listenAddresses()}
      */
     default boolean secure(int index) {
         return tls().isPresent();
     }
 
-    /** The plugin's own settings. */
+    /** Returns the settings of this plugin. */
     Settings settings();
 
-    /** Keys and trust; empty for plain sockets, where peers with {@code https} URLs fail. */
+    /**
+     * Returns the TLS configuration, or empty if TLS is not configured. In that case, connections
+     * to peers with {@code https} URLs fail.
+     */
     Optional<TransportTls> tls();
 
-    /** Hears what the transport counts. */
+    /** Returns the sink for the transport's metrics. */
     TransportMetrics metrics();
 
-    /** Takes connections that speak HTTP, on transports that do not; empty to close them. */
+    /**
+     * Returns the handler for HTTP connections, for transports whose own protocol is not HTTP. If
+     * empty, such connections are closed.
+     */
     default Optional<HttpFallback> httpFallback() {
         return Optional.empty();
     }

@@ -1,6 +1,9 @@
 package io.quorate.spi.transport;
 
-/** What a transport could not do; the message names the address and the next step. */
+/**
+ * Thrown if a transport operation fails. The message must name the address and tell the operator
+ * what to do next.
+ */
 public final class TransportException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

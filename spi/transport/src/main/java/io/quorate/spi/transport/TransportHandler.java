@@ -8,51 +8,57 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a transport tells the member. Called by threads of the transport, several at a time, and
- * {@link #onUnreachable} also from inside {@link Transport#send}. No method may close the
+ * Receives inbound messages, snapshots and connection events from a {@link Transport}.
+ * Implementations must be thread-safe: transport threads call them concurrently, and {@link
+ * #onUnreachable} may also be called from within {@link Transport#send}. No method may close the
  * transport.
  */
 @Stable(since = "1.0")
 public interface TransportHandler {
     /**
-     * Whether a connection from this member is let in, asked once for each, after cluster and
-     * version were found to fit. The peer is as it describes itself, so that one that this member
-     * has not heard of yet can be answered.
+     * Decides whether to accept an inbound connection. Called once per connection, after the
+     * cluster ID and the version have been verified.
      *
-     * @return why not, or empty
+     * @param from the peer as it identified itself, including its URLs, so that the member can
+     *     respond to a peer that it does not know yet
+     * @return the reason to reject the connection, or empty to accept it
      */
     Optional<RejectionReason> admit(Peer from);
 
-    /** A message came. Must return soon. */
+    /** Handles a received message. Must return quickly. */
     void onMessage(long from, byte[] message);
 
     /**
-     * As {@link #onMessage} for each in turn. A transport may tell of messages that came together
-     * this way, and the member then answers them together. The list stays the caller's.
+     * Handles several messages, as if by calling {@link #onMessage} for each in order. A transport
+     * may use this for messages that arrived together, which lets the member batch its responses.
+     * The caller retains ownership of the list.
      */
     default void onMessages(long from, List<byte[]> messages) {
         for (byte[] message : messages) onMessage(from, message);
     }
 
     /**
-     * A snapshot comes. Takes it in on the calling thread, which may block; the sender is told that
-     * all went well when this returns.
+     * Receives a snapshot. Runs on the calling thread and may block. When this method returns
+     * normally, the transport acknowledges the snapshot to the sender.
      *
-     * @param body ends where the snapshot ends; every read checks its bytes and throws when the
-     *     sender gave up or went away, so that the end of the stream is never an accident
-     * @throws IOException when the snapshot cannot be taken; the sender is told why
+     * @param from the sender's member ID
+     * @param header the header passed to {@link Transport#sendSnapshot}
+     * @param body the snapshot content. Each read verifies the data and throws if the sender
+     *     aborted or disconnected, so end of stream always means that the snapshot is complete
+     * @throws IOException if the snapshot cannot be accepted; the reason is reported to the sender
      */
     void onSnapshot(long from, byte[] header, InputStream body) throws IOException;
 
-    /** Messages to this peer were dropped since the last call. */
+    /** Reports that messages to a peer have been dropped since the previous call. */
     void onUnreachable(long to);
 
     /**
-     * A peer refuses this member, or this member a peer. Called for each attempt.
+     * Reports that a peer rejected this member, or that this member rejected a peer. Called for
+     * each connection attempt.
      *
-     * @param memberId of the peer; 0 for one that did not come as far as telling it
-     * @param reason what kind
-     * @param explanation a sentence for the log, with the next step
+     * @param memberId the peer's member ID; 0 if the handshake failed before the peer sent it
+     * @param reason the kind of rejection
+     * @param explanation a log message that tells the operator what to do next
      */
     void onRejected(long memberId, RejectionReason reason, String explanation);
 }

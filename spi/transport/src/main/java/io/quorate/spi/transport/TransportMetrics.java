@@ -2,30 +2,30 @@ package io.quorate.spi.transport;
 
 import io.quorate.spi.plugin.Stable;
 
-/** Hears what happens on the way (ME-23..ME-26). Any thread; must return at once. */
+/** Receives the metrics of a transport. Implementations must be thread-safe and must not block. */
 @Stable(since = "1.0")
 public interface TransportMetrics {
-    /** Counts nothing. */
+    /** Discards all metrics. */
     TransportMetrics NONE = new TransportMetrics() {};
 
-    /** Payload left for a peer. */
+    /** Records payload bytes sent to a peer. */
     default void sent(long to, long bytes) {}
 
-    /** Payload came from a peer. */
+    /** Records payload bytes received from a peer. */
     default void received(long from, long bytes) {}
 
-    /** Messages to a peer were dropped. */
+    /** Records messages to a peer that were dropped. */
     default void sendFailed(long to, long messages) {}
 
-    /** A connection from a peer broke in the middle. */
+    /** Records that an inbound connection from a peer failed while receiving. */
     default void receiveFailed(long from) {}
 
-    /** A peer answered a ping after so long. */
+    /** Records the round-trip time of a ping, in nanoseconds. */
     default void roundTrip(long to, long nanos) {}
 
-    /** Messages to a peer get through from now on. */
+    /** Records that messages to a peer have become deliverable. */
     default void connected(long to) {}
 
-    /** They do not any more. */
+    /** Records that messages to a peer are no longer deliverable. */
     default void disconnected(long to) {}
 }

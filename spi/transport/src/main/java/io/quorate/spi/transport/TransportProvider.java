@@ -3,49 +3,53 @@ package io.quorate.spi.transport;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Stable;
 
-/** A transport plugin, found with {@link java.util.ServiceLoader}. */
+/** A transport plugin. Loaded with {@link java.util.ServiceLoader}. */
 @Stable(since = "1.0")
 public interface TransportProvider extends Plugin {
-    /** The version of this SPI; a provider built for another major version is refused. */
+    /**
+     * The major version of this SPI. The server rejects a provider built for another major version.
+     */
     int SPI_MAJOR = 1;
 
-    /** Counts what was added within the major version; one built for a later one is refused. */
+    /**
+     * The minor version of this SPI. The server rejects a provider built for a later minor version.
+     */
     int SPI_MINOR = 0;
 
-    /** {@link #SPI_MAJOR} as it was when the provider was compiled. */
+    /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();
 
     /**
-     * {@link #SPI_MINOR} as it was when the provider was compiled; the first when it is not told.
+     * Returns the value of {@link #SPI_MINOR} that the provider was compiled against; 0 by default.
      */
     default int spiMinor() {
         return 0;
     }
 
     /**
-     * Whether it binds {@link TransportEnv#unixListenUrls()} and reaches peers at such URLs. If
-     * not, the server refuses to start with them.
+     * Returns whether the transport binds {@link TransportEnv#unixListenUrls()} and can connect to
+     * peers at such URLs. If not, the server fails to start when they are configured.
      */
     default boolean supportsUnixSockets() {
         return false;
     }
 
     /**
-     * Whether members of etcd may be at the other end. The server then keeps to what those
-     * understand: the body of a snapshot, for one, is a database file of etcd. Messages and the
-     * headers of snapshots are etcd's {@code raftpb.Message} in any case.
+     * Returns whether peers may be members that run etcd. If so, the server uses only formats that
+     * etcd understands; for example, a snapshot body is an etcd database file. Messages and
+     * snapshot headers are always encoded as etcd's {@code raftpb.Message}.
      */
     default boolean supportsEtcdPeers() {
         return false;
     }
 
     /**
-     * Binds the addresses of {@link TransportEnv#listenAddresses()} and starts to accept. What
-     * comes in may reach the handler before this returns. Nothing is bound or running when it
-     * throws.
+     * Binds the addresses of {@link TransportEnv#listenAddresses()} and starts accepting
+     * connections. The handler may be called before this method returns. If it throws, no address
+     * remains bound and no thread remains running.
      *
-     * @throws TransportException for an address that cannot be bound
-     * @throws IllegalArgumentException for a setting that is refused
+     * @throws TransportException if an address cannot be bound
+     * @throws IllegalArgumentException if a setting is unknown or invalid
      */
     Transport open(TransportEnv env, TransportHandler handler);
 }

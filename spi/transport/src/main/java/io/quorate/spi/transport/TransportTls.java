@@ -8,36 +8,46 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Keys and trust of a member, which is client and server to its peers (TL-04). A transport asks for
- * a context at each connection, so that renewed files and revocations count from then on (TL-09,
- * TL-10). Any thread.
+ * The peer TLS configuration of a member, which is both client and server to its peers. A transport
+ * must obtain a new context for each connection, so that renewed certificates and revocations take
+ * effect immediately. Thread-safe.
  */
 @Stable(since = "1.0")
 public interface TransportTls {
     /**
-     * For one connection that comes in.
+     * Returns the context for one inbound connection.
      *
-     * @throws IOException when the keys cannot be used any more; the connection is not taken
+     * @throws IOException if the certificate or key is no longer usable; the transport must close
+     *     the connection
      */
     SSLContext server() throws IOException;
 
     /**
-     * For one connection that goes out; the name of the peer's URL is checked.
+     * Returns the context for one outbound connection. The host name of the peer URL is verified.
      *
-     * @throws IOException when the keys cannot be used any more; there is no connection
+     * @throws IOException if the certificate or key is no longer usable; the connection attempt
+     *     fails
      */
     SSLContext client() throws IOException;
 
     /**
-     * Versions and cipher suites of connections that come in, and whether they must show a
-     * certificate. The caller may change what it gets.
+     * Returns the protocol versions, cipher suites and client authentication setting for inbound
+     * connections. The caller may modify the result.
      */
     SSLParameters serverParameters();
 
-    /** Versions and cipher suites of connections that go out. The caller may change it. */
+    /**
+     * Returns the protocol versions and cipher suites for outbound connections. The caller may
+     * modify the result.
+     */
     SSLParameters clientParameters();
 
-    /** Keys and trust that never change, with the versions and suites of the JVM. */
+    /**
+     * Returns a configuration with fixed contexts and the JVM's default protocol versions and
+     * cipher suites.
+     *
+     * @param clientAuth whether inbound connections must present a client certificate
+     */
     static TransportTls of(SSLContext server, SSLContext client, boolean clientAuth) {
         return new TransportTls() {
             @Override

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/** Lets calls through to the handler until it closes, which waits for those inside. */
+/**
+ * Delegates to a {@link TransportHandler} until it is closed. Closing waits for the calls in
+ * progress. Thread-safe.
+ */
 public final class GuardedHandler implements TransportHandler, AutoCloseable {
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
     private final TransportHandler handler;
@@ -24,7 +27,7 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
     public Optional<RejectionReason> admit(Peer from) {
         lock.readLock().lock();
         try {
-            // A member that stops says nothing about who may come in.
+            // A stopping member must not reject peers.
             return closed ? Optional.empty() : handler.admit(from);
         } finally {
             lock.readLock().unlock();
@@ -41,7 +44,7 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
         invokeIfOpen(() -> handler.onMessages(from, messages));
     }
 
-    /** Not waited for: its stream fails when the connections are cut. */
+    /** Not awaited by {@link #close}; the stream fails when the connections are closed. */
     @Override
     public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
         handler.onSnapshot(from, header, body);

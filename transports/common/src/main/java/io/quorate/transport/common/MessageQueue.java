@@ -8,8 +8,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The messages that wait for one peer, bounded in number and bytes. Many threads offer, one takes.
- * The lock is held for a few instructions only.
+ * The send queue for one peer, bounded in messages and bytes. Thread-safe, for many producers and
+ * one consumer. The lock is held only briefly.
  */
 public final class MessageQueue {
     private final ReentrantLock lock = new ReentrantLock();
@@ -27,7 +27,7 @@ public final class MessageQueue {
         this.maxMessages = maxMessages;
     }
 
-    /** False when the message was not taken: the queue is full or shut. */
+    /** Adds a message. Returns false if the queue is full, suspended or closed. */
     public boolean offer(byte[] message) {
         lock.lock();
         try {
@@ -45,9 +45,9 @@ public final class MessageQueue {
     }
 
     /**
-     * Moves all messages to {@code target}; waits up to {@code nanos} for one when there is none.
+     * Moves all messages to {@code target}, waiting up to {@code nanos} if there are none.
      *
-     * @return false when the queue has ended
+     * @return false if the queue is closed
      */
     public boolean drainTo(List<byte[]> target, long nanos) throws InterruptedException {
         lock.lock();
@@ -62,7 +62,7 @@ public final class MessageQueue {
         }
     }
 
-    /** Waits up to {@code nanos} for a message, the end or a {@link #wakeup}. */
+    /** Waits up to {@code nanos} for a message, a {@link #wakeup}, or the queue to close. */
     public void await(long nanos) throws InterruptedException {
         lock.lock();
         try {
@@ -76,7 +76,7 @@ public final class MessageQueue {
         }
     }
 
-    /** Ends the present or the next wait for a message. */
+    /** Interrupts the current or the next wait for a message. */
     public void wakeup() {
         lock.lock();
         try {
@@ -96,7 +96,10 @@ public final class MessageQueue {
         }
     }
 
-    /** Takes no more until {@link #resume}; returns how many messages were thrown away. */
+    /**
+     * Discards the queued messages and rejects new ones until {@link #resume}. Returns the number
+     * discarded.
+     */
     public int suspend() {
         lock.lock();
         try {
@@ -119,7 +122,7 @@ public final class MessageQueue {
         }
     }
 
-    /** Shuts for good and wakes the threads that wait. */
+    /** Closes the queue permanently and wakes all waiting threads. */
     public void close() {
         lock.lock();
         try {
@@ -133,7 +136,7 @@ public final class MessageQueue {
         }
     }
 
-    /** Waits so long, or until the end; false when the queue has ended. */
+    /** Sleeps for the given time or until the queue is closed. Returns false if it is closed. */
     public boolean sleep(long nanos) throws InterruptedException {
         lock.lock();
         try {

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
-/** The peer addresses of a member, each with a thread that accepts connections. */
+/** The listening sockets of a member, each with a thread that accepts connections. */
 public final class PeerListeners implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
@@ -25,18 +25,21 @@ public final class PeerListeners implements AutoCloseable {
     private final List<Thread> acceptThreads = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
-    /** Takes over a connection, and returns at once. */
+    /** Takes ownership of accepted connections. Must not block. */
     public interface Acceptor {
         /**
-         * @param secure whether its address asks for TLS; no handshake was made yet
+         * Takes ownership of a socket.
+         *
+         * @param secure whether its listener uses TLS; the handshake has not been performed yet
          */
         void accept(Socket socket, boolean secure);
     }
 
     /**
-     * Binds all addresses or none. Connections wait until {@link #accept(Acceptor)}.
+     * Binds all addresses, or none if one fails. Connections wait in the backlog until {@link
+     * #accept(Acceptor)}.
      *
-     * @throws TransportException for an address that cannot be bound
+     * @throws TransportException if an address cannot be bound
      */
     public PeerListeners(TransportEnv env, TransportSettings settings) {
         this.env = env;
@@ -52,7 +55,7 @@ public final class PeerListeners implements AutoCloseable {
         }
     }
 
-    /** Hands over each connection from now on. Called once. */
+    /** Starts accepting connections. Must be called once. */
     public void accept(Acceptor acceptor) {
         for (int i = 0; i < servers.size(); i++) {
             ServerSocket server = servers.get(i);
@@ -86,14 +89,14 @@ public final class PeerListeners implements AutoCloseable {
                 acceptor.accept(server.accept(), secure);
             } catch (IOException e) {
                 if (closed) return;
-                // Most likely too many open files; those in use may end meanwhile.
+                // Usually too many open files; back off until some are closed.
                 LOG.log(WARNING, "cannot accept a peer connection: " + e.getMessage());
                 LockSupport.parkNanos(settings.minBackoff().toNanos());
             }
         }
     }
 
-    /** The addresses, with the ports that the system chose. */
+    /** Returns the bound TCP addresses, with their actual ports. */
     public List<InetSocketAddress> addresses() {
         return servers.stream()
                 .filter(server -> !(server instanceof UnixServerSocket))
@@ -101,12 +104,12 @@ public final class PeerListeners implements AutoCloseable {
                 .toList();
     }
 
-    /** Frees the addresses; connections that were handed over stay open. */
+    /** Closes the listeners. Accepted connections stay open. */
     @Override
     public void close() {
         closed = true;
         servers.forEach(PeerListeners::closeQuietly);
-        // An address is free once nobody waits in accept() any more.
+        // An address is released only when no thread is blocked in accept().
         acceptThreads.forEach(PeerListeners::join);
     }
 
@@ -126,7 +129,7 @@ public final class PeerListeners implements AutoCloseable {
         try {
             server.close();
         } catch (IOException e) {
-            // A socket that does not even close has nothing left to lose.
+            // The socket is unusable either way.
         }
     }
 }

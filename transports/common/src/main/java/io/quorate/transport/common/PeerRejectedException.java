@@ -6,7 +6,7 @@ import io.quorate.transport.common.framed.FrameCodec;
 import java.io.DataInputStream;
 import java.io.IOException;
 
-/** A handshake that ended with a no, from either side. */
+/** Signals that one side of a peer connection rejected the other. */
 public final class PeerRejectedException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -32,7 +32,7 @@ public final class PeerRejectedException extends IOException {
         try (DataInputStream in = FrameCodec.payloadInput(payload)) {
             return new PeerRejectedException(RejectionReason.valueOf(in.readUTF()), in.readUTF());
         } catch (IllegalArgumentException e) {
-            throw new IOException("refused for a reason that this release does not know", e);
+            throw new IOException("rejected for a reason that this release does not know", e);
         }
     }
 }

@@ -21,13 +21,15 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
-/** TLS on the sockets between members (TL-04). Methods block; any thread may call them. */
+/** TLS for peer connections. All methods block and are thread-safe. */
 public final class PeerTls {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
     private PeerTls() {}
 
-    /** Shakes hands with the peer if its URL asks for TLS; else returns the socket as it is. */
+    /**
+     * Performs the client handshake if the URL uses TLS; otherwise returns the socket unchanged.
+     */
     public static Socket connect(
             TransportEnv env, Socket raw, MemberUrl url, List<String> protocols)
             throws IOException {
@@ -36,8 +38,8 @@ public final class PeerTls {
         if (env.tls().isEmpty()) {
             throw new IOException(
                     url
-                            + " asks for TLS, but this member has no keys; give --peer-cert-file,"
-                            + " --peer-key-file and --peer-trusted-ca-file");
+                            + " requires TLS, but this member has no peer certificate; set"
+                            + " --peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
         }
         SSLSocket tlsSocket =
                 (SSLSocket)
@@ -58,8 +60,9 @@ public final class PeerTls {
     }
 
     /**
-     * TLS 1.3 tells a client only after the handshake that its certificate is refused, when the
-     * first thing that it wrote has perhaps met a closed connection.
+     * Returns a clearer exception if the peer rejected this member's certificate. In TLS 1.3 the
+     * alert arrives after the handshake, so the client's first write may only see a closed
+     * connection.
      */
     public static IOException explainFailure(Socket tlsSocket, IOException e) {
         if (!(tlsSocket instanceof SSLSocket)) return e;
@@ -75,12 +78,13 @@ public final class PeerTls {
         }
         if (!alert.contains("certificate") && !alert.contains("unknown_ca")) return e;
         return new SSLException(
-                "the peer does not take this member's certificate; its log says why (%s)"
+                "the peer rejected this member's certificate; see its log for the reason (%s)"
+                        .formatted(alert)
                         .formatted(alert),
                 e);
     }
 
-    /** Shakes hands with a client; the log tells of one that is refused. */
+    /** Performs the server handshake, and logs a warning if it fails. */
     public static Socket accept(TransportEnv env, Socket raw, String... protocols)
             throws IOException {
         TransportTls tls = env.tls().orElseThrow();
@@ -97,7 +101,7 @@ public final class PeerTls {
             tlsSocket.startHandshake();
             return tlsSocket;
         } catch (IOException e) {
-            // The fields are those of etcd's line (TL-20).
+            // The fields match etcd's log message.
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("remote-addr", remoteAddress(raw));
             fields.put("server-name", ServerNames.fromClientHello(ByteBuffer.wrap(clientHello)));
@@ -107,7 +111,7 @@ public final class PeerTls {
         }
     }
 
-    /** As Go prints addresses. */
+    /** Formats the remote address as Go does. */
     private static String remoteAddress(Socket raw) {
         return MemberUrl.hostPort(raw.getInetAddress().getHostAddress(), raw.getPort());
     }

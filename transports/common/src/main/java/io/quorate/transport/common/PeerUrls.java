@@ -56,7 +56,7 @@ public final class PeerUrls {
 
     /** Returns the failure of an attempt to reach a peer that has no URL to dial. */
     public static IOException noneDialable() {
-        return new IOException("it has no usable peer URL");
+        return new IOException("the member has no usable peer URL");
     }
 
     private static List<MemberUrl> parse(

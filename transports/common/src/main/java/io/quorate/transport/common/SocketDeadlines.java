@@ -9,16 +9,19 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Cuts sockets that take too long, where a time-out of each single read would not. */
+/**
+ * Closes sockets when a whole operation takes too long, which a per-read timeout cannot detect.
+ * Thread-safe.
+ */
 public final class SocketDeadlines implements AutoCloseable {
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().daemon().name("peer-deadlines").factory());
 
-    /** Its one thread starts with the first deadline. */
+    /** Creates an instance. Its timer thread starts on first use. */
     public SocketDeadlines() {}
 
-    /** Closes {@code target} after so long, unless the handle is closed before. */
+    /** Closes {@code target} after a timeout, unless the returned handle is closed first. */
     public Handle closeAfter(Closeable target, Duration timeout) {
         try {
             Future<?> scheduled =
@@ -26,13 +29,16 @@ public final class SocketDeadlines implements AutoCloseable {
                             () -> closeQuietly(target), timeout.toNanos(), TimeUnit.NANOSECONDS);
             return () -> scheduled.cancel(false);
         } catch (RejectedExecutionException e) {
-            // The transport closes, and so does everything that belongs to it.
+            // The transport is shutting down, so close the target now.
             closeQuietly(target);
             return () -> {};
         }
     }
 
-    /** Runs {@code task} once per period, each time on a new thread, until the handle closes. */
+    /**
+     * Runs a task periodically, each time on a new virtual thread, until the returned handle is
+     * closed.
+     */
     public Handle repeat(Duration period, Runnable task) {
         long nanos = period.toNanos();
         Runnable asyncTask = () -> Thread.ofVirtual().start(task);
@@ -49,7 +55,7 @@ public final class SocketDeadlines implements AutoCloseable {
         try {
             target.close();
         } catch (IOException e) {
-            // The thread that used it finds out by itself.
+            // The thread that uses the target will notice.
         }
     }
 
@@ -58,7 +64,7 @@ public final class SocketDeadlines implements AutoCloseable {
         timer.shutdownNow();
     }
 
-    /** A deadline that can be called off. */
+    /** Cancels a deadline or periodic task when closed. */
     public interface Handle extends AutoCloseable {
         @Override
         void close();

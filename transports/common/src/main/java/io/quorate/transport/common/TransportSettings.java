@@ -6,16 +6,18 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * What may be set about this transport; see the README of the module.
+ * The settings that the socket-based transports share; the module's README lists their keys and
+ * defaults.
  *
- * @param connectTimeout for a connection and for its handshake, each
- * @param pingInterval between two pings
- * @param idleTimeout silence after which a connection counts as dead
- * @param minBackoff pause after the first failed attempt to connect; doubles with each further one
- * @param maxBackoff longest pause
- * @param queueBytes payload that may wait for one peer
- * @param queueMessages messages that may wait for one peer
- * @param maxIncoming connections that may be open from outside
+ * @param connectTimeout the timeout for connecting, and again for the handshake
+ * @param pingInterval the interval between pings
+ * @param idleTimeout how long a connection may be silent before it is closed
+ * @param minBackoff the delay after the first failed connection attempt; doubles with each further
+ *     failure
+ * @param maxBackoff the maximum reconnect delay
+ * @param queueBytes the maximum payload queued for one peer
+ * @param queueMessages the maximum number of messages queued for one peer
+ * @param maxIncoming the maximum number of inbound connections
  */
 public record TransportSettings(
         Duration connectTimeout,
@@ -28,7 +30,9 @@ public record TransportSettings(
         int maxIncoming) {
 
     /**
-     * Reads them; an {@link IllegalArgumentException} names one that is unknown or out of range.
+     * Reads the settings.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is out of range
      */
     public static TransportSettings of(Settings settings) {
         Duration min = Duration.ofMillis(1);
@@ -48,8 +52,8 @@ public record TransportSettings(
     }
 
     /**
-     * The pause after so many failures in a row, from 1. It is exponential, with a random half, so
-     * that members that fell together do not come together.
+     * Returns the reconnect delay after consecutive failures, counted from 1. The backoff is
+     * exponential with jitter, so that members that failed together do not reconnect in lockstep.
      */
     public long backoffNanos(int failures) {
         long min = minBackoff().toNanos();

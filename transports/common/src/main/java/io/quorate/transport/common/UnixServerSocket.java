@@ -13,7 +13,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 
-/** A socket of the file system that accepts connections, and whose file goes with it. */
+/** A server socket on a Unix domain socket. Closing it deletes the socket file. */
 final class UnixServerSocket extends ServerSocket {
     private final MemberUrl url;
     private final ServerSocketChannel channel =
@@ -22,7 +22,7 @@ final class UnixServerSocket extends ServerSocket {
     private UnixServerSocket(MemberUrl url) throws IOException {
         this.url = url;
         try {
-            // As etcd, this takes the place of what an earlier process has left there.
+            // Like etcd, replace a file that an earlier process left behind.
             Files.deleteIfExists(url.socketPath());
             channel.bind(UnixDomainSocketAddress.of(url.socketPath()));
         } catch (IOException e) {
@@ -32,7 +32,9 @@ final class UnixServerSocket extends ServerSocket {
     }
 
     /**
-     * @throws TransportException when it cannot be bound
+     * Binds a socket to a URL.
+     *
+     * @throws TransportException if it cannot be bound
      */
     static UnixServerSocket bindTo(String url) {
         try {

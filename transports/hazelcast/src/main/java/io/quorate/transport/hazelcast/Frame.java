@@ -5,31 +5,31 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What is published: the bytes of
+ * A message published on a topic:
  *
  * <pre>
- * long  which end of a connection it is for; the other end has the negative number
- * byte  kind, the ordinal of {@link Kind}
+ * long  ID of the receiving end of the connection; the other end has the negated ID
+ * byte  ordinal of the {@link Kind}
  * ...   content
  * </pre>
  *
- * @param to positive for the end that connected
+ * @param to the receiving end; positive for the end that initiated the connection
  */
 record Frame(long to, Kind kind, ByteBuffer content) {
     private static final int HEADER_BYTES = Long.BYTES + 1;
     private static final Kind[] KINDS = Kind.values();
 
-    /** What a frame is for. The order is the number in the bytes. */
+    /** The frame type. The ordinal is the value on the wire. */
     enum Kind {
-        /** A new connection; the topic for answers. */
+        /** Opens a connection. The content is the reply topic. */
         OPEN,
-        /** It is taken; the topic for what follows. */
+        /** Accepts a connection. The content is the topic for further frames. */
         OPENED,
-        /** The number of the frame among those of its direction, as an int, and bytes. */
+        /** An int sequence number, counted per direction, followed by the payload. */
         DATA,
-        /** So many bytes were read, as an int. */
+        /** A flow-control credit: the number of bytes consumed, as an int. */
         READ,
-        /** The end: nothing more comes, and nothing is read. */
+        /** Closes the connection in both directions. */
         CLOSED
     }
 
@@ -38,7 +38,8 @@ record Frame(long to, Kind kind, ByteBuffer content) {
         if (bytes.length < HEADER_BYTES
                 || bytes[Long.BYTES] < 0
                 || bytes[Long.BYTES] >= KINDS.length) {
-            throw new IOException("somebody else publishes on this topic");
+            throw new IOException(
+                    "invalid frame; another application may be publishing on this topic");
         }
         Frame frame = new Frame(buffer.getLong(), KINDS[buffer.get()], buffer);
         boolean hasInt = frame.kind == Kind.DATA || frame.kind == Kind.READ;

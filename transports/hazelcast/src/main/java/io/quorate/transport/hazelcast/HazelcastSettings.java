@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How a member takes part in a Hazelcast cluster.
+ * The settings of the embedded Hazelcast member.
  *
- * @param listen the one address that its Hazelcast listens at, {@code host:port}
- * @param members addresses of the Hazelcast cluster, which is formed or joined there
- * @param clusterName of the Hazelcast cluster
+ * @param listen its only listen address, as {@code host:port}
+ * @param members the addresses at which the Hazelcast cluster is formed or joined
+ * @param clusterName the name of the Hazelcast cluster
  */
 record HazelcastSettings(String listen, List<String> members, String clusterName) {
     static HazelcastSettings of(Settings settings) {
@@ -34,9 +34,10 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         String name = settings.getString("cluster-name", "quorate");
         if (listen.isEmpty() || members.isBlank()) {
             throw new IllegalArgumentException(
-                    "the transport \"hazelcast\" needs two addresses: --transport-setting"
+                    "the transport \"hazelcast\" requires two settings: --transport-setting"
                             + " hazelcast.listen=10.0.0.1:5701 for this member, and --transport-setting"
-                            + " hazelcast.members=10.0.0.1:5701,10.0.0.2:5701,10.0.0.3:5701 for all");
+                            + " hazelcast.members=10.0.0.1:5701,10.0.0.2:5701,10.0.0.3:5701 for all"
+                            + " members");
         }
         List<String> all = Stream.of(members.strip().split("\\s*,\\s*")).toList();
         all.forEach(HazelcastSettings::parse);
@@ -49,31 +50,31 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
             MemberUrl parsed = MemberUrl.parse("http://" + address);
             if (!parsed.host().isEmpty() && parsed.port() > 0) return parsed;
         } catch (InvalidValueException e) {
-            // Told below, as a text without a port is.
+            // Reported below, like an address without a port.
         }
         throw new IllegalArgumentException(
-                "\""
+                "invalid address \""
                         + address
-                        + "\" is no address for hazelcast.listen or hazelcast.members; it must be a"
+                        + "\" in hazelcast.listen or hazelcast.members; expected a"
                         + " host and a port, such as 10.0.0.1:5701");
     }
 
     /**
-     * Starts Hazelcast, which takes some seconds and longer where the others are not up yet.
+     * Starts Hazelcast. This takes several seconds, and longer if the other members are not up yet.
      *
-     * @throws TransportException when it does not start
+     * @throws TransportException if it fails to start
      */
     HazelcastInstance start() {
         try {
             return Hazelcast.newHazelcastInstance(config());
         } catch (RuntimeException e) {
             throw new TransportException(
-                    "Hazelcast does not start at "
+                    "cannot start Hazelcast at "
                             + listen
                             + ": "
                             + e.getMessage()
                             + "; hazelcast.listen must be a free address of this machine, and"
-                            + " hazelcast.cluster-name that of the members at "
+                            + " hazelcast.cluster-name must match that of the members at "
                             + String.join(",", members),
                     e);
         }
@@ -81,23 +82,23 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
 
     private Config config() {
         Config config = new Config().setClusterName(clusterName);
-        // Without partitions it can hold no data, neither ours nor that of others.
+        // A lite member has no partitions, so it stores no data.
         config.setLiteMember(true);
         config.setProperty("hazelcast.phone.home.enabled", "false");
         config.setProperty("hazelcast.logging.type", "jdk");
         config.setProperty("hazelcast.shutdownhook.enabled", "false");
-        // Members that started alone, or were cut off, find each other again within seconds.
+        // Merge split clusters within seconds.
         config.setProperty("hazelcast.merge.first.run.delay.seconds", "2");
         config.setProperty("hazelcast.merge.next.run.delay.seconds", "2");
-        // It would wait for more to join at once; a cluster has three members, not a hundred.
+        // Do not wait for further joiners; the cluster is small.
         config.setProperty("hazelcast.wait.seconds.before.join", "0");
-        // For three members it needs no thread for each processor.
+        // A small cluster does not need a thread per processor.
         config.setProperty("hazelcast.io.thread.count", "1");
         config.setProperty("hazelcast.event.thread.count", "1");
         config.setProperty("hazelcast.operation.generic.thread.count", "2");
         config.getMetricsConfig().setEnabled(false);
-        // Bytes need no classes. Hazelcast sends errors of its own as objects, so its classes and
-        // the JDK's may come, which is the default, and no others.
+        // The transport sends only byte arrays. Hazelcast serializes its own errors, so allow its
+        // classes and, by default, the JDK's, but no others.
         config.getSerializationConfig()
                 .setJavaSerializationFilterConfig(
                         new JavaSerializationFilterConfig()
@@ -106,7 +107,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         return config;
     }
 
-    /** One address to listen at, and those to look for others; nothing else. */
+    /** Listens on one address and discovers members only from the configured list. */
     private void configureNetwork(Config config) {
         MemberUrl listenUrl = parse(listen);
         InetAddress host = resolve(listenUrl);
@@ -118,7 +119,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
                 config.getNetworkConfig().setPort(listenUrl.port()).setPortAutoIncrement(false);
         network.getInterfaces().setEnabled(true).addInterface(host.getHostAddress());
         JoinConfig join = network.getJoin();
-        // It starts multicast by itself although that is disabled.
+        // Auto-detection would start multicast even though it is disabled.
         join.getAutoDetectionConfig().setEnabled(false);
         join.getMulticastConfig().setEnabled(false);
         join.getTcpIpConfig().setEnabled(true).setMembers(members).setConnectionTimeoutSeconds(2);
@@ -129,11 +130,10 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
             InetAddress host = HostLookup.addresses(listenUrl.host()).getFirst();
             if (!host.isAnyLocalAddress()) return host;
         } catch (UnknownHostException e) {
-            throw new TransportException(
-                    "hazelcast.listen: the host " + listenUrl.host() + " is not known", e);
+            throw new TransportException("hazelcast.listen: unknown host " + listenUrl.host(), e);
         }
         throw new IllegalArgumentException(
-                "hazelcast.listen must be the address that the other members reach, not "
+                "hazelcast.listen must be an address that the other members can reach, not "
                         + listenUrl.host());
     }
 }

@@ -17,14 +17,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** The transport {@code hazelcast}. */
+/** Provides the {@code hazelcast} transport. */
 public final class HazelcastTransportProvider implements TransportProvider {
     static final String NAME = "hazelcast";
 
-    /** What members with {@code https} peer URLs are told. */
+    /** The error message for {@code https} peer URLs. */
     static final String NO_TLS =
-            "the transport \"hazelcast\" cannot encrypt: TLS is not in Hazelcast's free edition;"
-                    + " use http in all peer URLs on a network that you trust, or --transport=tcp";
+            "the transport \"hazelcast\" cannot encrypt: Hazelcast's free edition has no TLS; use"
+                    + " http in all peer URLs on a trusted network, or --transport=tcp";
 
     @Override
     public String name() {
@@ -43,21 +43,24 @@ public final class HazelcastTransportProvider implements TransportProvider {
 
     @Override
     public String description() {
-        return "topics of a Hazelcast cluster, plain";
+        return "topics of a Hazelcast cluster, without TLS";
     }
 
     @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
         rejectTls(env);
-        // One object for both, which refuses in the end what neither has asked for.
+        // Both readers share one Settings object, which finally rejects the keys that neither has
+        // read.
         Settings settings = env.settings();
         HazelcastInstance member = HazelcastSettings.of(settings).start();
         return open(env, settings, handler, member, member::shutdown);
     }
 
     /**
-     * @param member a running one, which other transports may use too
-     * @param onClose called once when the transport has ended, or could not begin
+     * Opens the transport on a running Hazelcast member.
+     *
+     * @param member may be shared with other transports
+     * @param onClose called once when the transport is closed or fails to open
      */
     static Transport open(
             TransportEnv env,
@@ -86,7 +89,10 @@ public final class HazelcastTransportProvider implements TransportProvider {
         }
     }
 
-    /** What peers may call this member: the URLs that it advertises, and what is bound. */
+    /**
+     * Returns the addresses by which peers may refer to this member: the advertised and the bound
+     * ones.
+     */
     private static Set<String> addresses(TransportEnv env, Transport transport) {
         Set<String> addresses = new TreeSet<>();
         for (MemberUrl url : PeerUrls.valid(env.self())) {

@@ -13,7 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** The frames of a link on connections over topics, behind four bytes that tell them from TCP. */
+/**
+ * Carries the framed protocol over topic connections. A four-byte prefix distinguishes it from the
+ * {@code tcp} transport.
+ */
 final class TopicCarrier implements Carrier {
     private static final byte[] PREFIX = "HZ/1".getBytes(StandardCharsets.US_ASCII);
 
@@ -53,7 +56,9 @@ final class TopicCarrier implements Carrier {
 
     @Override
     public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
-        if (!(raw instanceof TopicSocket)) throw new IOException("not by way of Hazelcast");
+        if (!(raw instanceof TopicSocket)) {
+            throw new IOException("the connection did not arrive through Hazelcast");
+        }
         in.readNBytes(PREFIX.length);
         return new SocketPipe(raw, in, out);
     }

@@ -26,10 +26,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Connections over topics. A member listens at one topic for each address that others know it by,
- * where connections begin, and at one that nobody else has, where they go on. A topic keeps
- * nothing: what is published while nobody listens is lost, and what one member publishes arrives in
- * order.
+ * Emulates connections over Hazelcast topics. A member subscribes to one topic per address, on
+ * which connections are opened, and to one private topic for all further frames. Topics do not
+ * buffer: a message without a subscriber is lost. Messages from one publisher arrive in order.
  */
 final class TopicNetwork implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.hazelcast");
@@ -43,7 +42,9 @@ final class TopicNetwork implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /**
-     * @param onClose called when the network has closed
+     * Subscribes to the private topic.
+     *
+     * @param onClose called when the network is closed
      */
     TopicNetwork(HazelcastInstance hazelcast, Runnable onClose) {
         this.hazelcast = hazelcast;
@@ -53,7 +54,7 @@ final class TopicNetwork implements AutoCloseable {
         listen(privateTopic, message -> handle(message, socket -> {}));
     }
 
-    /** An address in the one form that both sides call it by. */
+    /** Returns the canonical form of an address, which both sides use in the topic name. */
     static String address(String host, int port) {
         String name = host.toLowerCase(Locale.ROOT);
         if (name.equals("localhost")) name = "127.0.0.1";
@@ -64,7 +65,7 @@ final class TopicNetwork implements AutoCloseable {
         return name + ":" + port;
     }
 
-    /** Takes connections to these addresses from now on. */
+    /** Starts accepting connections to these addresses. */
     void accept(Collection<String> addresses, Consumer<Socket> acceptor) {
         for (String address : addresses) {
             listen("quorate/" + address, message -> handle(message, acceptor));
@@ -76,7 +77,7 @@ final class TopicNetwork implements AutoCloseable {
         subscriptions.put(topic, topic.addMessageListener(listener::accept));
     }
 
-    /** Begins a connection; the answer goes to the socket. */
+    /** Sends an OPEN frame and returns the connection ID. The reply is delivered to the socket. */
     long open(TopicSocket socket, String address) throws IOException {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         sockets.put(id, socket);
@@ -89,17 +90,19 @@ final class TopicNetwork implements AutoCloseable {
     }
 
     /**
-     * @throws IOException when Hazelcast has ended
+     * Publishes a frame.
+     *
+     * @throws IOException if Hazelcast has shut down
      */
     void publish(String topic, byte[] frame) throws IOException {
         try {
             hazelcast.<byte[]>getTopic(topic).publish(frame);
         } catch (RuntimeException e) {
-            throw new IOException("Hazelcast does not send: " + e.getMessage(), e);
+            throw new IOException("cannot publish to Hazelcast: " + e.getMessage(), e);
         }
     }
 
-    /** On a thread of Hazelcast, which must not wait. */
+    /** Runs on a Hazelcast event thread and must not block. */
     private void handle(Message<byte[]> message, Consumer<Socket> acceptor) {
         try {
             Frame frame = Frame.parse(message.getMessageObject());
@@ -109,11 +112,11 @@ final class TopicNetwork implements AutoCloseable {
             } else if (socket != null) {
                 socket.handle(frame, message.getPublishingMember());
             } else if (frame.kind() == Frame.Kind.OPENED) {
-                // Nobody waits any more.
+                // The connect attempt has been abandoned.
                 publish(frame.text(), Frame.closed(-frame.to()));
             }
         } catch (IOException e) {
-            LOG.log(WARNING, "ignored what came from " + message.getPublishingMember() + ": " + e);
+            LOG.log(WARNING, "ignored a frame from " + message.getPublishingMember() + ": " + e);
         }
     }
 
@@ -125,7 +128,7 @@ final class TopicNetwork implements AutoCloseable {
         acceptor.accept(socket);
     }
 
-    /** Connections end before what they go over. */
+    /** Closes the connections first, and then the subscriptions. */
     @Override
     public void close() {
         if (closed.getAndSet(true)) return;
@@ -135,12 +138,12 @@ final class TopicNetwork implements AutoCloseable {
             subscriptions.forEach(ITopic::removeMessageListener);
             hazelcast.getCluster().removeMembershipListener(membershipListenerId);
         } catch (RuntimeException e) {
-            LOG.log(WARNING, "Hazelcast ended before the transport: " + e.getMessage());
+            LOG.log(WARNING, "Hazelcast shut down before the transport: " + e.getMessage());
         }
         onClose.run();
     }
 
-    /** Ends the connections with members that are no longer there. */
+    /** Breaks the connections to members that have left the Hazelcast cluster. */
     private final class MemberRemovalListener implements MembershipListener {
         @Override
         public void memberAdded(MembershipEvent event) {}

@@ -2,6 +2,8 @@ package io.quorate.transport.hazelcast;
 
 import com.hazelcast.cluster.Member;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,15 +21,15 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * One end of a connection over topics, in the shape of a socket. A topic holds nobody back, so a
- * writer stops by itself when the other end has not read for {@link #WINDOW_BYTES}. Every frame has
- * a number: one that is missing ends the connection.
+ * One end of a connection over topics, exposed as a socket. Topics have no backpressure, so a
+ * writer blocks once {@link #WINDOW_BYTES} are unread. Data frames have sequence numbers, and a gap
+ * breaks the connection.
  */
 final class TopicSocket extends Socket {
-    /** What may be on its way in one direction. */
+    /** The flow-control window in each direction. */
     static final int WINDOW_BYTES = 4 << 20;
 
-    /** Payload of one frame; between two of them, those of other connections get through. */
+    /** The maximum payload of a frame, so that frames of other connections can interleave. */
     private static final int FRAME_BYTES = 128 << 10;
 
     private final TopicNetwork network;
@@ -37,7 +39,7 @@ final class TopicSocket extends Socket {
     private final Condition changed = lock.newCondition();
     private final Deque<ByteBuffer> receiveBuffer = new ArrayDeque<>();
     private long id;
-    private String topic;
+    private @Nullable String topic;
     private UUID peerUuid;
     private SocketAddress remote;
     private int timeoutMillis;
@@ -46,18 +48,18 @@ final class TopicSocket extends Socket {
     private int unacknowledgedBytes;
     private int uncreditedBytes;
     private boolean peerClosed;
-    private String failure;
+    private @Nullable String failure;
     private volatile boolean closed;
 
-    /** An end that will connect. */
+    /** Creates an unconnected client socket. */
     TopicSocket(TopicNetwork network) {
         this.network = network;
     }
 
     /**
-     * An end that was connected to.
+     * Creates an accepted socket.
      *
-     * @param topic where the other end listens
+     * @param topic the topic of the other end
      */
     TopicSocket(TopicNetwork network, long id, String topic, Member from) {
         this.network = network;
@@ -85,19 +87,19 @@ final class TopicSocket extends Socket {
             lock.unlock();
         }
         throw new SocketTimeoutException(
-                "nobody answers as "
+                "no member is listening as "
                         + name
                         + " in the Hazelcast cluster; start all members with the same --transport,"
                         + " hazelcast.members and hazelcast.cluster-name");
     }
 
-    /** Takes a frame, on a thread of Hazelcast. */
+    /** Handles a frame on a Hazelcast event thread. */
     void handle(Frame frame, Member from) {
         lock.lock();
         try {
             switch (frame.kind()) {
                 case OPENED -> {
-                    // Of two that call themselves by one name, the first.
+                    // If two members listen under the same name, the first reply wins.
                     if (topic != null) return;
                     topic = frame.text();
                     peerUuid = from.getUuid();
@@ -110,7 +112,7 @@ final class TopicSocket extends Socket {
                 }
                 case READ -> unacknowledgedBytes -= frame.content().getInt();
                 case CLOSED -> peerClosed = true;
-                case OPEN -> throw new AssertionError("for the network");
+                case OPEN -> throw new AssertionError("OPEN frames are handled by TopicNetwork");
             }
             changed.signalAll();
         } finally {
@@ -118,7 +120,7 @@ final class TopicSocket extends Socket {
         }
     }
 
-    /** Breaks the connection if it goes to this member of the Hazelcast cluster. */
+    /** Breaks the connection if its peer is the given Hazelcast member. */
     void onMemberLeft(UUID member) {
         lock.lock();
         try {
@@ -139,7 +141,7 @@ final class TopicSocket extends Socket {
         }
     }
 
-    /** With the lock held. */
+    /** The caller must hold the lock. */
     private void requireOpen() throws IOException {
         if (closed) throw new SocketException("Socket closed");
         if (failure != null) throw new SocketException(failure);
@@ -161,7 +163,7 @@ final class TopicSocket extends Socket {
         try {
             network.publish(topic, Frame.closed(-id));
         } catch (IOException e) {
-            // The other end hears of it from Hazelcast.
+            // Hazelcast notifies the other end that this member has left.
         }
     }
 
@@ -195,7 +197,7 @@ final class TopicSocket extends Socket {
         }
     }
 
-    /** Hazelcast's own sockets are set so. */
+    /** Does nothing; Hazelcast's own sockets already have TCP_NODELAY. */
     @Override
     public void setTcpNoDelay(boolean on) {}
 
@@ -231,7 +233,7 @@ final class TopicSocket extends Socket {
         return count;
     }
 
-    /** One thread at a time writes, so frames leave in the order of their numbers. */
+    /** Only one thread writes at a time, so frames are published in sequence order. */
     private void write(byte[] bytes, int offset, int length) throws IOException {
         int sequence;
         lock.lock();

@@ -8,14 +8,14 @@ import io.quorate.spi.transport.tck.TransportContract;
 
 import java.util.Map;
 
-/** Members with odd and with even ids are in different members of the Hazelcast cluster. */
+/** Runs the transport TCK. Members with odd and even IDs use different Hazelcast members. */
 final class HazelcastTransportIT extends TransportContract {
     @Override
     protected TransportProvider provider() {
         return onSharedCluster();
     }
 
-    /** The transport on members of Hazelcast that run already. */
+    /** Returns a provider that uses the already running Hazelcast members. */
     static TransportProvider onSharedCluster() {
         return new SharedClusterProvider();
     }
@@ -53,7 +53,7 @@ final class HazelcastTransportIT extends TransportContract {
 
         @Override
         public String description() {
-            return "on members that run already";
+            return "hazelcast on shared test members";
         }
 
         @Override

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Two members of a Hazelcast cluster, started as the transport starts its own. They serve all tests
- * of this module, for each start takes seconds.
+ * Two Hazelcast members with the transport's configuration. All tests of this module share them,
+ * because a start takes seconds.
  */
 final class SharedHazelcastCluster {
     static final List<Integer> PORTS = List.of(freePort(), freePort());

@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What lies below the transport: connections over topics, and what Hazelcast may do besides. */
+/** Tests connections over topics, and the restrictions on the embedded Hazelcast member. */
 @Timeout(60)
 class TopicNetworkTest {
     private final BlockingQueue<Socket> accepted = new LinkedBlockingQueue<>();
@@ -61,7 +61,7 @@ class TopicNetworkTest {
         return socket;
     }
 
-    /** A topic would take all of it, and the memory of the reader with it. */
+    /** Without flow control, the topic would buffer everything in the reader's memory. */
     @Test
     void writerBlocksWhenWindowIsFull() throws Exception {
         Socket writer = connect();
@@ -126,7 +126,10 @@ class TopicNetworkTest {
         assertEquals(expected, listening(net));
     }
 
-    /** {@code tcp PORT} and {@code udp PORT} of this process, in hexadecimal digits. */
+    /**
+     * Returns the listening sockets of this process as {@code tcp PORT} or {@code udp PORT}, with
+     * hexadecimal ports.
+     */
     private static Set<String> listening(Path net) throws IOException {
         Set<String> socketInodes = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
@@ -157,7 +160,7 @@ class TopicNetworkTest {
                 .addMessageListener(message -> {
                     try {
                         message.getMessageObject();
-                        rejected.add(new Exception("it became an object"));
+                        rejected.add(new Exception("the object was deserialized"));
                     } catch (HazelcastSerializationException e) {
                         rejected.add(e);
                     }
@@ -166,7 +169,7 @@ class TopicNetworkTest {
         assertInstanceOf(HazelcastSerializationException.class, rejected.take());
     }
 
-    /** Data of a map has nowhere to go where no member has partitions. */
+    /** Lite members have no partitions, so no map data can be stored. */
     @Test
     void allMembersAreLiteMembers() {
         assertTrue(

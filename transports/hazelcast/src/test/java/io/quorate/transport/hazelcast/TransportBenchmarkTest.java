@@ -27,9 +27,9 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
 /**
- * The figures of the README: two members in one process, by {@code hazelcast} and by {@code tcp} in
- * turns. A message of 300 bytes goes there and another comes back, as an entry and its
- * acknowledgement do; then a snapshot goes.
+ * Produces the benchmark results in the README. Two members in one process alternate between {@code
+ * hazelcast} and {@code tcp}. They exchange 300-byte messages and short replies, like an entry and
+ * its acknowledgement, and then a snapshot.
  */
 @EnabledIfSystemProperty(named = "transport.figures", matches = "true")
 final class TransportBenchmarkTest {
@@ -97,7 +97,7 @@ final class TransportBenchmarkTest {
         public void close() {}
     }
 
-    /** A member. */
+    /** The environment and handler of one member. */
     private static final class TestMember implements TransportEnv, TransportHandler {
         final Semaphore arrivals = new Semaphore(0);
         private final long id;

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Messages that are bytes and nothing else. */
+/** A gRPC marshaller for raw byte arrays. */
 enum ChunkMarshaller implements Marshaller<byte[]> {
     INSTANCE;
 

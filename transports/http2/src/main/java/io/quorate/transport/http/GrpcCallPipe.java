@@ -2,6 +2,8 @@ package io.quorate.transport.http;
 
 import io.quorate.transport.common.framed.Pipe;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,12 +16,11 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The two directions of one HTTP/2 stream as streams of bytes. What comes in is asked for a few
- * chunks ahead, so that the window of the stream holds back a sender that is faster than the
- * reader.
+ * Adapts a bidirectional gRPC call to a pair of blocking byte streams. Only a few chunks are
+ * requested ahead of the reader, so HTTP/2 flow control applies backpressure to the sender.
  */
 final class GrpcCallPipe implements Pipe {
-    /** Chunks that may wait for the reader. */
+    /** The maximum number of chunks buffered for the reader. */
     static final int PREFETCH_CHUNKS = 8;
 
     static final int CHUNK_BYTES = 64 << 10;
@@ -34,26 +35,26 @@ final class GrpcCallPipe implements Pipe {
     // Guarded by lock.
     private final Deque<byte[]> chunks = new ArrayDeque<>();
     private boolean complete;
-    private String failure;
+    private @Nullable String failure;
     private volatile int timeoutMillis;
 
     GrpcCallPipe(Call call) {
         this.call = call;
     }
 
-    /** The stream below. */
+    /** The underlying client or server call. */
     interface Call {
-        /** Sends a chunk, which belongs to the call then; blocks while too much waits. */
+        /** Sends a chunk and takes ownership of it. Blocks while the send buffer is full. */
         void send(byte[] chunk);
 
-        /** Lets so many more chunks come. */
+        /** Requests more inbound chunks. */
         void request(int chunks);
 
-        /** Cuts the connection; may be called repeatedly. */
+        /** Aborts the connection. Idempotent. */
         void abort();
     }
 
-    /** A chunk came. Never more than were requested. */
+    /** Queues a received chunk. The call delivers no more than were requested. */
     void received(byte[] chunk) {
         lock.lock();
         try {
@@ -64,7 +65,7 @@ final class GrpcCallPipe implements Pipe {
         }
     }
 
-    /** The other side says nothing more. */
+    /** Signals that the peer has finished sending. */
     void completed() {
         lock.lock();
         try {
@@ -75,7 +76,7 @@ final class GrpcCallPipe implements Pipe {
         }
     }
 
-    /** The stream is broken; the first reason counts. */
+    /** Signals that the call has failed. Only the first reason is kept. */
     void failed(String reason) {
         lock.lock();
         try {
@@ -107,7 +108,7 @@ final class GrpcCallPipe implements Pipe {
         call.abort();
     }
 
-    /** The next chunk, empty at the end. */
+    /** Waits for the next chunk. Returns an empty array at the end of the stream. */
     private byte[] nextChunk() throws IOException {
         lock.lock();
         try {
@@ -115,16 +116,16 @@ final class GrpcCallPipe implements Pipe {
             long remainingNanos = millis == 0 ? Long.MAX_VALUE : millis * 1_000_000L;
             while (chunks.isEmpty() && !complete && failure == null) {
                 if (remainingNanos <= 0) {
-                    throw new SocketTimeoutException("nothing came in " + millis + " ms");
+                    throw new SocketTimeoutException("read timed out after " + millis + " ms");
                 }
                 remainingNanos = changed.awaitNanos(remainingNanos);
             }
-            // What came before a failure is still good.
+            // Data received before a failure is still delivered.
             if (!chunks.isEmpty()) return chunks.poll();
             if (failure != null) throw new IOException(failure);
             return EMPTY;
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this thread", e);
+            throw new AssertionError("unexpected interrupt", e);
         } finally {
             lock.unlock();
         }
@@ -192,7 +193,7 @@ final class GrpcCallPipe implements Pipe {
                 call.send(Arrays.copyOfRange(bytes, from, from + count));
                 written += count;
             }
-            // A chunk given to a stream that broke meanwhile went nowhere.
+            // The call silently drops chunks once it has failed.
             requireOpen();
         }
     }

@@ -36,16 +36,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * The frames of a link inside one HTTP/2 stream: a POST to {@link #PATH} whose request and response
- * go on as long as the connection lives. The connections are those of {@code
- * api/internal/http-core}; each chunk of bytes is a gRPC message there.
+ * Carries the framed protocol in one HTTP/2 stream: a bidirectional gRPC call to {@link #PATH} that
+ * lasts as long as the connection. It uses the same HTTP/2 implementation as the client port. Each
+ * chunk of bytes is one gRPC message.
  */
 final class HttpCarrier implements Carrier {
     private static final String SERVICE = "quorate.v1.Peer";
     private static final String PATH = SERVICE + "/Connect";
     private static final byte[] PREFACE_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
 
-    /** RFC 9113 §4.1, §6.5: what a server says first is a SETTINGS frame of stream 0. */
+    /** A server's first frame is a SETTINGS frame on stream 0 (RFC 9113 §4.1, §6.5). */
     private static final int FRAME_HEADER_BYTES = 9;
 
     private static final int FRAME_TYPE_OFFSET = 3;
@@ -113,7 +113,7 @@ final class HttpCarrier implements Carrier {
         timer.shutdownNow();
     }
 
-    // ---- connections to us
+    // ---- server side
 
     @Override
     public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
@@ -133,7 +133,7 @@ final class HttpCarrier implements Carrier {
         }
     }
 
-    /** A connection whose one stream is waited for. */
+    /** An accepted connection that is waiting for its only call. */
     private record Accepted(CompletableFuture<GrpcCallPipe> call) {}
 
     private static ServerServiceDefinition service() {
@@ -148,7 +148,8 @@ final class HttpCarrier implements Carrier {
         call.request(GrpcCallPipe.PREFETCH_CHUNKS);
         if (!call.getAttributes().get(ACCEPTED).call.complete(pipe)) {
             call.close(
-                    Status.RESOURCE_EXHAUSTED.withDescription("one stream for each connection"),
+                    Status.RESOURCE_EXHAUSTED.withDescription(
+                            "only one stream per connection is allowed"),
                     new Metadata());
         }
         return new ServerCall.Listener<>() {
@@ -180,12 +181,12 @@ final class HttpCarrier implements Carrier {
             call.request(chunks);
         }
 
-        /** The caller that accepted the socket closes it, and so ends the rest. */
+        /** Does nothing: the code that accepted the socket closes it, which ends the call. */
         @Override
         public void abort() {}
     }
 
-    // ---- whom we connect to
+    // ---- client side
 
     @Override
     public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
@@ -204,7 +205,7 @@ final class HttpCarrier implements Carrier {
         byte[] first = in.readNBytes(FRAME_HEADER_BYTES);
         if (first.length == 0) {
             connection.disconnected("closed");
-            throw new EOFException("the connection was closed before its first bytes");
+            throw new EOFException("the connection was closed before any data was received");
         }
         if (first.length < FRAME_HEADER_BYTES || first[FRAME_TYPE_OFFSET] != SETTINGS) {
             connection.disconnected("not HTTP/2");
@@ -263,13 +264,13 @@ final class HttpCarrier implements Carrier {
         }
     }
 
-    // ---- both
+    // ---- both sides
 
     private interface Receiver {
         boolean receive(byte[] bytes, int offset, int length);
     }
 
-    /** Feeds a connection to its end; tells why it ended. */
+    /** Passes all input to a connection, and returns the reason why it ended. */
     private static String read(InputStream in, Receiver receiver, Runnable paused) {
         byte[] buffer = new byte[READ_BYTES];
         try {
@@ -284,7 +285,7 @@ final class HttpCarrier implements Carrier {
         }
     }
 
-    /** A socket below TLS closes at once; TLS would first wait for a write that hangs. */
+    /** Closes the raw socket, because closing the TLS socket would wait for a blocked write. */
     private record SocketSink(Socket raw, OutputStream out) implements ByteSink {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
@@ -296,7 +297,7 @@ final class HttpCarrier implements Carrier {
             try {
                 raw.close();
             } catch (IOException e) {
-                // It is of no use any more, which is all that was wanted.
+                // The socket is unusable either way.
             }
         }
     }

@@ -6,7 +6,7 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.transport.common.framed.FramedTransport;
 
-/** The transport {@code http2}. */
+/** Provides the {@code http2} transport. */
 public final class HttpTransportProvider implements TransportProvider {
     @Override
     public String name() {

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** Members of one cluster that were started with different transports. */
+/** Tests members of one cluster that were started with different transports. */
 @Timeout(60)
 final class TransportMismatchTest {
     @Test
@@ -105,17 +105,17 @@ final class TransportMismatchTest {
 
         @Override
         public Optional<RejectionReason> admit(Peer from) {
-            throw new AssertionError("nobody can come in");
+            throw new AssertionError("no peer may be admitted");
         }
 
         @Override
         public void onMessage(long from, byte[] message) {
-            throw new AssertionError("nobody can send");
+            throw new AssertionError("no message may arrive");
         }
 
         @Override
         public void onSnapshot(long from, byte[] header, InputStream body) {
-            throw new AssertionError("nobody can send");
+            throw new AssertionError("no snapshot may arrive");
         }
 
         @Override

@@ -15,8 +15,8 @@ import java.io.InputStream;
 import java.net.ProtocolException;
 
 /**
- * The body behind a head, of a stated length or in chunks (RFC 9112 §6, §7.1). It ends only where
- * the sender says so; a connection that ends earlier is an error. One thread reads it.
+ * Reads an HTTP/1.1 body with a content length or chunked encoding (RFC 9112 §6, §7.1). A
+ * connection that closes before the declared end is an error. Not thread-safe.
  */
 final class HttpBodyInputStream extends InputStream {
     private static final int MAX_TEXT_BYTES = 4 << 10;
@@ -41,7 +41,8 @@ final class HttpBodyInputStream extends InputStream {
         } else if (coding.equalsIgnoreCase("chunked") && length.isEmpty()) {
             content = new ChunkedInputStream(HttpMessageHead.unbuffered(), source, TRAILER_LIMITS);
         } else {
-            throw new ProtocolException("a body must have either a length or plain chunks");
+            throw new ProtocolException(
+                    "a body must have either Content-Length or plain chunked encoding");
         }
     }
 
@@ -49,7 +50,7 @@ final class HttpBodyInputStream extends InputStream {
         return bytesRead;
     }
 
-    /** Reads a body that is a sentence at most. */
+    /** Reads a short text body, such as an error message. */
     String readText() throws IOException {
         return new String(readNBytes(MAX_TEXT_BYTES), UTF_8).strip();
     }
@@ -76,9 +77,9 @@ final class HttpBodyInputStream extends InputStream {
             long size = digits.isEmpty() ? 0 : Long.parseLong(digits);
             if (size >= 0) return size;
         } catch (NumberFormatException e) {
-            // It is refused like a negative one.
+            // Rejected below, like a negative size.
         }
-        throw new ProtocolException("\"" + digits + "\" is no number of bytes");
+        throw new ProtocolException("invalid size \"" + digits + "\"");
     }
 
     /** Reports every truncation alike; HttpCore would accept a truncated last chunk. */

@@ -28,13 +28,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The head of an HTTP/1.1 request or answer.
+ * The start line and header fields of an HTTP/1.1 request or response.
  *
- * @param line the first one
- * @param fields by name; those that were read are found in any case of letters
+ * @param line the start line
+ * @param fields the values by name; case-insensitive in a head that was read
  */
 record HttpMessageHead(String line, Map<String, String> fields) {
-    /** No line is longer, so that a reader can go back over the first. */
+    /** The maximum line length, which also bounds the buffer for re-reading the start line. */
     static final int MAX_LINE_BYTES = 8 << 10;
 
     static final int MAX_FIELDS = 64;
@@ -45,24 +45,24 @@ record HttpMessageHead(String line, Map<String, String> fields) {
                 method + " " + path + " HTTP/1.1", Map.of("Host", url.authority()));
     }
 
-    /** The reason behind the status is left empty (RFC 9112 §4). */
+    /** Returns a response head with an empty reason phrase (RFC 9112 §4). */
     static HttpMessageHead response(int status) {
         return new HttpMessageHead("HTTP/1.1 " + status + " ", Map.of());
     }
 
-    /** The same with one more field. */
+    /** Returns a copy with an additional field. */
     HttpMessageHead with(String name, Object value) {
         Map<String, String> extended = new LinkedHashMap<>(fields);
         extended.put(name, value.toString());
         return new HttpMessageHead(line, extended);
     }
 
-    /** The value of a field; empty for none. */
+    /** Returns the value of a field, or the empty string. */
     String field(String name) {
         return fields.getOrDefault(name, "");
     }
 
-    /** The status of an answer; 0 when this is none. */
+    /** Returns the status code, or 0 if this is not a response. */
     int status() {
         if (!line.startsWith("HTTP/1.")) return 0;
         var buffer = new CharArrayBuffer(line.length());
@@ -115,7 +115,7 @@ record HttpMessageHead(String line, Map<String, String> fields) {
         try {
             unbuffered().readLine(line, new TextInput(in));
         } catch (MessageConstraintException e) {
-            throw new ProtocolException("a line of more than " + MAX_LINE_BYTES + " bytes");
+            throw new ProtocolException("line longer than " + MAX_LINE_BYTES + " bytes");
         }
         return line.toString().stripTrailing();
     }
@@ -138,7 +138,7 @@ record HttpMessageHead(String line, Map<String, String> fields) {
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
             int next = in.read();
-            if (next < 0) throw new EOFException("the other side closed the connection");
+            if (next < 0) throw new EOFException("the peer closed the connection");
             if (next < ' ' && next != '\r' && next != '\n' && next != '\t') {
                 throw new ProtocolException(
                         "bytes that are not HTTP; use the same scheme (http or https) and the same"

@@ -33,9 +33,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * One connection that somebody made to this member. Requests below {@code /raft} are answered here.
- * The first other one takes the connection to the server's pages for good, which suits etcd: it
- * keeps its connections for pages apart from those for raft.
+ * Serves one inbound connection. Requests under {@code /raft} are handled here. The first other
+ * request hands the connection to the server's HTTP endpoints permanently, which works because etcd
+ * uses separate connections for Raft and for those endpoints.
  */
 final class InboundHttpConnection implements Runnable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
@@ -47,7 +47,7 @@ final class InboundHttpConnection implements Runnable {
     private final boolean secure;
     private final LongFunction<Optional<RemotePeer>> remotes;
 
-    // Both belong to the thread that runs this.
+    // Both are confined to the serving thread.
     private Socket socket;
     private PeerConnection connection;
 
@@ -62,7 +62,7 @@ final class InboundHttpConnection implements Runnable {
         this.remotes = remotes;
     }
 
-    /** Any thread. */
+    /** Closes the connection. Thread-safe. */
     void close() {
         PeerConnection.closeQuietly(raw);
     }
@@ -75,7 +75,7 @@ final class InboundHttpConnection implements Runnable {
             try {
                 while (serveRequest()) {}
             } catch (ProtocolException e) {
-                // Without the headers of a member: the sender may be none.
+                // Omit the cluster headers, because the client may not be a member.
                 respondAndClose(HttpMessageHead.response(HTTP_BAD_REQUEST), e.getMessage());
             }
         } catch (IOException e) {
@@ -95,7 +95,7 @@ final class InboundHttpConnection implements Runnable {
         }
     }
 
-    /** Whether another request may follow. */
+    /** Serves one request, and returns whether the connection can be reused. */
     private boolean serveRequest() throws IOException {
         Matcher line;
         Optional<HttpMessageHead> raftRequest;
@@ -124,8 +124,8 @@ final class InboundHttpConnection implements Runnable {
             Matcher line = REQUEST.matcher(HttpMessageHead.readLine(in));
             if (!line.matches()) {
                 throw new ProtocolException(
-                        "no request of HTTP/1.1; start all members of a cluster with the same"
-                                + " --transport");
+                        "data that is not an HTTP/1.1 request; start all members of a cluster with"
+                                + " the same --transport");
             }
             in.reset();
             return line;
@@ -158,7 +158,7 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean serve(String method, String path, HttpMessageHead request) throws IOException {
-        // After DNS rebinding a page can set a member's headers, but cannot omit these two.
+        // After DNS rebinding a web page can set a member's headers, but cannot omit these two.
         if (!request.field("Origin").isEmpty() || !request.field("Accept-Language").isEmpty()) {
             return respondAndClose(
                     HttpMessageHead.response(HTTP_BAD_REQUEST),
@@ -180,7 +180,7 @@ final class InboundHttpConnection implements Runnable {
         };
     }
 
-    /** The id of the sender, if it is let in. */
+    /** Validates and admits the sender, and returns its ID. */
     private long admit(HttpMessageHead request) throws IOException {
         PeerHeaders.requireSameCluster(local, request);
         PeerHeaders.requireThisMember(local, request);
@@ -189,7 +189,8 @@ final class InboundHttpConnection implements Runnable {
         if (rejection.isEmpty()) return sender.memberId();
         throw new PeerRejectedException(
                 rejection.get(),
-                "member %x does not let member %x in: %s"
+                "member %x rejected member %x: %s"
+                        .formatted(local.id(), sender.memberId(), rejection.get())
                         .formatted(local.id(), sender.memberId(), rejection.get()));
     }
 
@@ -213,13 +214,15 @@ final class InboundHttpConnection implements Runnable {
                         new DataInputStream(body), RaftMessageFraming.MAX_MESSAGE_BYTES);
         try {
             local.handler().onSnapshot(from, header, body);
-            if (body.read() >= 0) throw new IOException("it was not read to its end");
+            if (body.read() >= 0) throw new IOException("the snapshot was not read to its end");
         } catch (IOException | RuntimeException e) {
             local.metrics().receiveFailed(from);
-            // A leader of etcd logs the status alone, so the reason must stand here.
+            // An etcd leader logs only the status code, so log the reason here.
             LOG.log(
                     WARNING,
-                    "a snapshot of peer %x was not taken: %s".formatted(from, e.getMessage()));
+                    "rejected a snapshot from peer %x: %s"
+                            .formatted(from, e.getMessage())
+                            .formatted(from, e.getMessage()));
             return respondAndClose(HTTP_INTERNAL_ERROR, String.valueOf(e.getMessage()));
         } finally {
             local.metrics().received(from, body.bytesRead());
@@ -254,7 +257,7 @@ final class InboundHttpConnection implements Runnable {
         return respondAndClose(PeerHeaders.response(local, status), text);
     }
 
-    /** Answers a request whose body may be unread, so that none can follow. */
+    /** Responds and closes the connection, because the request body may be unread. */
     private boolean respondAndClose(HttpMessageHead head, String text) throws IOException {
         try (var _ = deadline()) {
             respond(head.with("Connection", "close"), text);

@@ -8,18 +8,17 @@ import java.io.IOException;
 import java.net.ProtocolException;
 
 /**
- * Reads the stream that etcd calls "msgapp v2". A frame is a byte and what it announces; numbers
- * take eight bytes:
+ * Decodes etcd's "msgapp v2" stream. Each frame starts with a type byte; numbers take eight bytes:
  *
  * <pre>
- * 0  nothing: the stream is alive
- * 1  an append that goes on where the last one ended, in the same term:
- *    the number of entries, each entry behind its length, the commit index
- * 2  a whole message behind its length
+ * 0  keep-alive, without content
+ * 1  an append that continues the previous one in the same term:
+ *    the entry count, the length-prefixed entries, the commit index
+ * 2  a complete length-prefixed message
  * </pre>
  *
- * This transport writes whole messages only. The short form would have it take each message apart,
- * and is the longer one from a handful of entries on.
+ * This transport writes only complete messages. Type 1 would require parsing each message, and is
+ * larger from a handful of entries onward.
  */
 final class MsgAppV2Decoder implements StreamType.Decoder {
     static final int KEEP_ALIVE = 0;
@@ -32,7 +31,7 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
     private final long from;
     private final long to;
 
-    // Where the last append ended.
+    // The term and last index of the previous append.
     private long term;
     private long index;
 
@@ -49,7 +48,7 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
         return switch (kind) {
             case FULL_MESSAGE -> readFullMessage();
             case APP_ENTRIES -> readAppEntries();
-            default -> throw new ProtocolException("a frame of the unknown kind " + kind);
+            default -> throw new ProtocolException("unknown frame type " + kind);
         };
     }
 
@@ -62,8 +61,8 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
     }
 
     private byte[] readAppEntries() throws IOException {
-        // Raft would take a message without a term for one of its own member.
-        if (term == 0) throw new ProtocolException("an append continues none");
+        // Raft would treat a message without a term as a local one.
+        if (term == 0) throw new ProtocolException("continuation frame without a preceding append");
         var message = new ByteArrayOutputStream(BUFFER_BYTES);
         CodedOutputStream out = CodedOutputStream.newInstance(message, BUFFER_BYTES);
         out.writeEnum(RaftMessageFraming.TYPE, RaftMessageFraming.APPEND);

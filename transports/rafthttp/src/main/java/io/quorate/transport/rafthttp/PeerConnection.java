@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLException;
 
 /**
- * A socket to or from a peer, with buffers. A read or a write that gets nowhere for the idle
- * time-out fails. One thread reads, one writes, and any may close it.
+ * A buffered connection to or from a peer. A read or write that makes no progress for the idle
+ * timeout fails. One thread may read and one may write; any thread may close it.
  */
 final class PeerConnection implements Closeable {
     static final int BUFFER_BYTES = 32 << 10;
@@ -38,13 +38,15 @@ final class PeerConnection implements Closeable {
     private final OutputStream out;
     private final SocketDeadlines.Handle watchdog;
 
-    /** Counts beginnings and ends of writes, so it is odd during one. */
+    /** Incremented before and after each write, so it is odd while one is in progress. */
     private final AtomicLong writeSteps = new AtomicLong();
 
     private volatile long lastSeenWriteSteps;
 
     /**
-     * @param socket the socket above TLS, or {@code raw} once more
+     * Wraps a connected socket.
+     *
+     * @param socket the TLS socket, or {@code raw} if there is no TLS
      */
     PeerConnection(TransportContext local, Socket raw, Socket socket) throws IOException {
         Duration idle = local.settings().idleTimeout();
@@ -58,7 +60,7 @@ final class PeerConnection implements Closeable {
         this.watchdog = local.deadlines().repeat(idle, this::closeIfWriteStalled);
     }
 
-    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
+    /** Tries each address of the host, because the peer may listen on only one. */
     static PeerConnection dial(TransportContext local, MemberUrl url) throws IOException {
         IOException first = null;
         for (InetAddress address : HostLookup.addresses(url.host())) {
@@ -94,7 +96,7 @@ final class PeerConnection implements Closeable {
         return out;
     }
 
-    /** Sends a head with a body of known length. */
+    /** Sends a message with a body of known length. */
     void send(HttpMessageHead head, byte[] body) throws IOException {
         out.write(
                 (head.status() == HTTP_NO_CONTENT ? head : head.with("Content-Length", body.length))
@@ -103,7 +105,7 @@ final class PeerConnection implements Closeable {
         out.flush();
     }
 
-    /** Sends a request, and reads the head of the answer. */
+    /** Sends a request and reads the head of the response. */
     HttpMessageHead exchange(HttpMessageHead request, byte[] body) throws IOException {
         try {
             send(request, body);
@@ -117,23 +119,26 @@ final class PeerConnection implements Closeable {
         return new HttpBodyInputStream(head, in);
     }
 
-    /** Lets reads wait for as long as TCP finds the other side there. */
+    /** Disables the read timeout and relies on TCP keep-alive instead. */
     void disableReadTimeout() throws IOException {
         raw.setKeepAlive(true);
         raw.setSoTimeout(0);
     }
 
-    /** Lets writes wait until somebody closes the connection. */
+    /** Lets writes block until the connection is closed. */
     void disableWriteTimeout() {
         watchdog.close();
     }
 
-    /** Reads until the other side has gone; closing earlier may take back what was said last. */
+    /**
+     * Discards input until the peer closes the connection. Closing first could reset it and discard
+     * the last response.
+     */
     void awaitPeerClose() {
         try {
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
-            // That is an end too.
+            // A reset also means that the peer has closed.
         }
     }
 
@@ -153,11 +158,11 @@ final class PeerConnection implements Closeable {
         try {
             socket.close();
         } catch (IOException e) {
-            // It is of no use any more, which is all that was wanted.
+            // The socket is unusable either way.
         }
     }
 
-    /** Writes piece by piece, so that a large message on a slow link shows progress. */
+    /** Writes in chunks, so that a large message on a slow link shows progress. */
     private final class ProgressTrackingOutputStream extends FilterOutputStream {
         ProgressTrackingOutputStream(OutputStream socket) {
             super(socket);

@@ -16,8 +16,7 @@ import java.net.ProtocolException;
 import java.util.List;
 
 /**
- * The headers by which members say what they are (PE-11), and the answers by which they refuse each
- * other (PE-12, PE-13).
+ * The headers that identify a member in etcd's peer protocol, and the responses that reject a peer.
  */
 final class PeerHeaders {
     private static final String CLUSTER = "X-Etcd-Cluster-ID";
@@ -29,7 +28,7 @@ final class PeerHeaders {
 
     private PeerHeaders() {}
 
-    /** A request of this member to a peer. */
+    /** Returns the head of a request from this member to a peer. */
     static HttpMessageHead request(
             TransportContext local, String method, String path, long to, MemberUrl url) {
         List<String> urls = PeerUrls.advertised(local.env().self());
@@ -40,7 +39,7 @@ final class PeerHeaders {
                 .with(URLS, String.join(",", urls));
     }
 
-    /** An answer of this member. */
+    /** Returns the head of a response from this member. */
     static HttpMessageHead response(TransportContext local, int status) {
         return withClusterHeaders(local, HttpMessageHead.response(status));
     }
@@ -50,19 +49,19 @@ final class PeerHeaders {
         return head.with(CLUSTER, cluster(local)).with(VERSION, local.env().version());
     }
 
-    /** The member that makes a request, as it describes itself. */
+    /** Returns the sender of a request, according to its headers. */
     static Peer sender(HttpMessageHead request) throws ProtocolException {
         try {
             long id = Long.parseUnsignedLong(request.field(FROM), 16);
             Peer sender = new Peer(id, List.of(request.field(URLS).split(",")));
             if (id != 0 && !PeerUrls.valid(sender).isEmpty()) return sender;
         } catch (IllegalArgumentException e) {
-            // It is refused like one that names nothing.
+            // Rejected below, like a missing header.
         }
-        throw new ProtocolException("a member names itself by " + FROM + " and " + URLS);
+        throw new ProtocolException("missing or invalid " + FROM + " or " + URLS + " header");
     }
 
-    /** Refuses a request or an answer from another cluster or another major release. */
+    /** Rejects a request or response from another cluster or another major version. */
     static void requireSameCluster(TransportContext local, HttpMessageHead head)
             throws PeerRejectedException {
         String version = head.field(VERSION);
@@ -77,24 +76,27 @@ final class PeerHeaders {
         }
     }
 
-    /** Refuses a request that is meant for another member. The posts of etcd name none. */
+    /**
+     * Rejects a request that is addressed to another member. etcd's POST requests name no receiver.
+     */
     static void requireThisMember(TransportContext local, HttpMessageHead request)
             throws PeerRejectedException {
         String to = request.field(TO);
         if (to.isEmpty() || to.equals(Long.toHexString(local.id()))) return;
         throw new PeerRejectedException(
                 RejectionReason.MEMBER_ID_MISMATCH,
-                "the peer looks for member %s, but at this address is member %x; check the peer URLs in the member list"
+                "the peer expects member %s at this address, but found member %x; check the peer URLs in the member list"
+                        .formatted(to, local.id())
                         .formatted(to, local.id()));
     }
 
-    /** The id that a request names, for the log; 0 for none. */
+    /** Returns the sender ID of a request for logging, or 0 if it has none. */
     static long senderId(HttpMessageHead request) {
         String id = request.field(FROM);
         return id.matches("\\p{XDigit}{1,16}") ? Long.parseUnsignedLong(id, 16) : 0;
     }
 
-    /** The body of a refusal; etcd compares it letter by letter. */
+    /** Returns the body of a rejection. etcd compares it exactly. */
     static String rejectionBody(RejectionReason reason) {
         return switch (reason) {
             case CLUSTER_ID_MISMATCH -> "cluster ID mismatch";
@@ -105,10 +107,10 @@ final class PeerHeaders {
     }
 
     /**
-     * Judges the answer to a request for a stream. It returns if the peer gives the stream, or
-     * would if it had heard of this member (PE-14).
+     * Checks the response to a stream request. Returns normally if the peer serves the stream, or
+     * only does not know this member yet.
      *
-     * @throws PeerRejectedException when one of the two does not want to talk to the other
+     * @throws PeerRejectedException if either side rejects the other
      */
     static void checkStreamResponse(
             TransportContext local,
@@ -119,7 +121,8 @@ final class PeerHeaders {
         if (response.field(CLUSTER).isEmpty()) {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
-                    "the server at %s answers \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
+                    "the server at %s responded with \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
+                            .formatted(url, response.line())
                             .formatted(url, response.line()));
         }
         requireSameCluster(local, response);
@@ -128,7 +131,8 @@ final class PeerHeaders {
             case HTTP_GONE ->
                     throw new PeerRejectedException(
                             RejectionReason.REMOVED,
-                            "the peer says that member %x was removed from the cluster"
+                            "the peer reports that member %x was removed from the cluster"
+                                    .formatted(local.id())
                                     .formatted(local.id()));
             case HTTP_PRECON_FAILED -> {
                 if (!body.readText().equals(rejectionBody(RejectionReason.MEMBER_ID_MISMATCH))) {
@@ -144,14 +148,15 @@ final class PeerHeaders {
     }
 
     static IOException unexpected(HttpMessageHead response, String text) {
-        return new IOException("the peer answers " + response.status() + ": " + text);
+        return new IOException("the peer returned status " + response.status() + ": " + text);
     }
 
     private static PeerRejectedException incompatibleVersion(
             TransportContext local, HttpMessageHead head) {
         return new PeerRejectedException(
                 RejectionReason.INCOMPATIBLE_VERSION,
-                "the peer runs release \"%s\", which does not go together with release %s of member %x; run releases of one major version"
+                "the peer runs release \"%s\", which is incompatible with release %s of member %x; run the same major version on all members"
+                        .formatted(head.field(VERSION), local.env().version(), local.id())
                         .formatted(head.field(VERSION), local.env().version(), local.id()));
     }
 

@@ -14,13 +14,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
 /**
- * The connection on which this member probes a peer (PE-07), and posts messages one by one while
- * the peer has not asked for a stream (PE-04). A member that has just joined asks for none: it
- * learns of the others by these messages.
+ * The connection on which this member probes a peer, and posts individual messages while the peer
+ * has not requested a stream. A member that has just joined requests none, because it learns of its
+ * peers from these messages.
  *
- * <p>The pipeline connects only where a request for a stream was welcome, for a probe is answered
- * by any member of any cluster. Nor does it take a 403 for the news that this member was removed:
- * etcd says the same to a message that reached the wrong member. The streams bring that news.
+ * <p>The pipeline connects only to a URL that has admitted a stream request, because any member of
+ * any cluster would respond to a probe. It does not treat status 403 as this member's removal,
+ * because etcd also returns it for a message that reached the wrong member. Removal is detected on
+ * the streams.
  */
 final class Pipeline implements Runnable {
     static final String MESSAGE_PATH = "/raft";
@@ -37,8 +38,10 @@ final class Pipeline implements Runnable {
     private int failures;
 
     /**
-     * @param onConnected hears of each connection that works
-     * @param onFailure hears why one ended, or could not be made
+     * Creates a pipeline.
+     *
+     * @param onConnected called for each successful connection
+     * @param onFailure receives the reason when a connection fails or cannot be established
      */
     Pipeline(TransportContext local, long to, Runnable onConnected, Consumer<String> onFailure) {
         this.local = local;
@@ -49,12 +52,14 @@ final class Pipeline implements Runnable {
         this.dialer = new ReconnectingDialer(local);
     }
 
-    /** False when the message is dropped. Any thread. */
+    /** Queues a message, and returns false if it is dropped. Thread-safe. */
     boolean offer(byte[] message) {
         return queue.offer(message);
     }
 
-    /** Notes where the peer lets this member in, if anywhere. Called by one other thread. */
+    /**
+     * Sets the URL at which the peer admits this member, if any. Must be called by a single thread.
+     */
     void setAdmittedUrl(Optional<MemberUrl> url) {
         boolean changed = url.isPresent() && !url.equals(admittedUrl);
         admittedUrl = url;
@@ -62,7 +67,7 @@ final class Pipeline implements Runnable {
         if (changed) dialer.wake();
     }
 
-    /** Any thread. */
+    /** Stops the pipeline. Thread-safe. */
     void close() {
         dialer.close();
         queue.close();
@@ -75,7 +80,9 @@ final class Pipeline implements Runnable {
             firstAttempt.await();
             while (!dialer.isClosed()) {
                 try {
-                    serve(admittedUrl.orElseThrow(() -> new IOException("it gives no stream")));
+                    serve(
+                            admittedUrl.orElseThrow(() ->
+                                    new IOException("the peer does not accept stream requests")));
                 } catch (IOException | RuntimeException e) {
                     local.metrics().sendFailed(to, queue.suspend());
                     onFailure.accept(e.getMessage());
@@ -83,7 +90,7 @@ final class Pipeline implements Runnable {
                 }
             }
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this thread", e);
+            throw new AssertionError("unexpected interrupt", e);
         }
     }
 
@@ -108,7 +115,7 @@ final class Pipeline implements Runnable {
         }
     }
 
-    /** Measures a round trip; returns when the next is due, by {@link System#nanoTime}. */
+    /** Measures the round-trip time, and returns the {@link System#nanoTime} of the next probe. */
     private long probe(PeerConnection connection, MemberUrl url) throws IOException {
         long start = System.nanoTime();
         exchange(connection, HttpMessageHead.request("GET", PROBE_PATH, url), new byte[0], HTTP_OK);

@@ -22,17 +22,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Members over etcd's peer protocol, which is HTTP/1.1. Unlike with the other transports, it is the
- * receiver of messages that connects: it asks with a GET, and the answer never ends.
+ * A transport that speaks etcd's HTTP/1.1 peer protocol. Unlike in the other transports, the
+ * receiver of messages dials: it sends a GET, and the response is an endless stream.
  *
  * <pre>
- * request                       carries                             asked by       answered by
+ * request                      carries                   client          server
  *
- * GET  /raft/stream/msgapp/ID   appends, to the asking member       Subscription   Outlet
- * GET  /raft/stream/message/ID  all other messages, the same way    Subscription   Outlet
- * POST /raft                    one message, for want of a stream   Pipeline       Incoming
- * GET  /raft/probing            the time of day                     Pipeline       Incoming
- * POST /raft/snapshot           a message and a database file       SnapshotPost   Incoming
+ * GET  /raft/stream/msgapp/ID  appends to the client     StreamReader    StreamWriter
+ * GET  /raft/stream/message/ID other messages to it      StreamReader    StreamWriter
+ * POST /raft                   one message, if no stream Pipeline        InboundHttpConnection
+ * GET  /raft/probing           the server's time         Pipeline        InboundHttpConnection
+ * POST /raft/snapshot          a message and a database  SnapshotUpload  InboundHttpConnection
  * </pre>
  */
 final class RaftHttpTransport implements Transport {
@@ -58,7 +58,8 @@ final class RaftHttpTransport implements Transport {
             return;
         }
         incoming.add(connection);
-        // It may become the writer of a stream, and a platform thread is woken sooner.
+        // A platform thread, because it may become a stream writer and wakes up faster than a
+        // virtual one.
         Thread.ofPlatform()
                 .daemon()
                 .name("peer-from-" + socket.getRemoteSocketAddress())
@@ -106,7 +107,8 @@ final class RaftHttpTransport implements Transport {
         body.close();
         return CompletableFuture.failedFuture(
                 new TransportException(
-                        "no way to peer %x; it is not a member".formatted(to), null));
+                        "cannot reach peer %x: it is not a member".formatted(to).formatted(to),
+                        null));
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 
-/** The transport {@code rafthttp}. */
+/** Provides the {@code rafthttp} transport. */
 public final class RaftHttpTransportProvider implements TransportProvider {
     @Override
     public String name() {
@@ -24,7 +24,7 @@ public final class RaftHttpTransportProvider implements TransportProvider {
 
     @Override
     public String description() {
-        return "etcd's own peer protocol, for clusters with its members";
+        return "etcd's peer protocol, for clusters with etcd members";
     }
 
     @Override

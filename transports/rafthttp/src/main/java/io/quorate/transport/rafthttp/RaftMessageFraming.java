@@ -9,12 +9,15 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
 
-/** The little that this transport knows of {@code raftpb.Message}, and how one is framed. */
+/**
+ * The length-prefixed framing of {@code raftpb.Message}, and the few fields that this transport
+ * inspects.
+ */
 final class RaftMessageFraming {
-    /** A message is no larger, here as in etcd. */
+    /** The maximum message size, as in etcd. */
     static final int MAX_MESSAGE_BYTES = 512 << 20;
 
-    // Numbers of fields.
+    // Field numbers.
     static final int TYPE = 1;
     static final int TO = 2;
     static final int FROM = 3;
@@ -24,19 +27,20 @@ final class RaftMessageFraming {
     static final int ENTRIES = 7;
     static final int COMMIT = 8;
 
-    // Types of messages.
+    // Message types.
     static final int APPEND = 3;
     static final int HEARTBEAT = 8;
 
-    /** A heartbeat to nobody keeps a stream alive. */
+    /** The keep-alive of a stream: a heartbeat without a receiver. */
     static final byte[] KEEP_ALIVE = {TYPE << 3, HEARTBEAT};
 
     private RaftMessageFraming() {}
 
     /**
-     * What a message says beside its content.
+     * The fields of a message that the transport needs.
      *
-     * @param lastIndex of the last entry that an append brings, or of the one before if none
+     * @param lastIndex the index of the last entry of an append, or the preceding index if it has
+     *     no entries
      */
     record Summary(long type, long to, long term, long lastIndex) {
         boolean isKeepAlive() {
@@ -64,18 +68,24 @@ final class RaftMessageFraming {
         return new Summary(type, to, term, index + entries);
     }
 
-    /** Whether a message begins with this type; both etcd and this server write the type first. */
+    /**
+     * Returns whether a message has the given type. Both etcd and this server encode the type
+     * first.
+     */
     static boolean hasType(int type, byte[] message) {
         return message.length >= 2 && message[0] == TYPE << 3 && message[1] == type;
     }
 
-    /** Writes the length in eight bytes, and the message. */
+    /** Writes a message with an eight-byte length prefix. */
     static void write(DataOutputStream out, byte[] message) throws IOException {
         out.writeLong(message.length);
         out.write(message);
     }
 
-    /** Reads what {@link #write} wrote. Memory is taken as bytes come, not as they are promised. */
+    /**
+     * Reads a length-prefixed message. Memory is allocated as data arrives, not for the declared
+     * length.
+     */
     static byte[] read(DataInputStream in, int maxBytes) throws IOException {
         long length = in.readLong();
         if (length < 0 || length > maxBytes) throw tooLarge();
@@ -85,6 +95,6 @@ final class RaftMessageFraming {
     }
 
     static ProtocolException tooLarge() {
-        return new ProtocolException("a message of more than " + MAX_MESSAGE_BYTES + " bytes");
+        return new ProtocolException("message larger than " + MAX_MESSAGE_BYTES + " bytes");
     }
 }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Dials one connection after the other, for one thread, until any thread ends it. */
+/** Dials successive connections for one thread, with backoff. Any thread may close it. */
 final class ReconnectingDialer {
     private final TransportContext local;
     private final Semaphore wakeUps = new Semaphore(0);
@@ -17,25 +17,27 @@ final class ReconnectingDialer {
         this.local = local;
     }
 
-    /** Connects; the caller closes the connection, unless {@link #close} does so first. */
+    /** Opens a connection. The caller closes it, unless {@link #close} does so first. */
     PeerConnection dial(MemberUrl url) throws IOException {
         connection = PeerConnection.dial(local, url);
-        // After the assignment, so that either this or end() sees the other.
+        // Checked after the assignment, so that a concurrent close() cannot miss the connection.
         if (closed) connection.close();
         return connection;
     }
 
-    /** Waits for as long as so many failures in a row ask for, or until {@link #wake}. */
+    /**
+     * Waits for the backoff after the given number of consecutive failures, or until {@link #wake}.
+     */
     void backOff(int failures) {
         try {
             wakeUps.tryAcquire(local.settings().backoffNanos(failures), TimeUnit.NANOSECONDS);
             wakeUps.drainPermits();
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this thread", e);
+            throw new AssertionError("unexpected interrupt", e);
         }
     }
 
-    /** Cuts this pause short, or the next one: there is a sign that the peer is back. */
+    /** Ends the current or the next backoff early, because the peer appears to be back. */
     void wake() {
         wakeUps.release();
     }

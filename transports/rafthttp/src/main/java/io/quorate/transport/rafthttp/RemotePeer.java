@@ -20,11 +20,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * One peer and the ways to it. A message takes the stream of its kind, else the stream for all
- * messages, else the pipeline.
+ * The connections to one peer. A message is sent on the stream for its type, or else on the general
+ * message stream, or else through the pipeline.
  *
- * <p>The peer counts as connected from when it asks for a stream or answers a probe, until the
- * pipeline fails. A stream cannot tell that its reader has fallen silent. Any thread.
+ * <p>The peer counts as connected from when it requests a stream or responds to a probe, until the
+ * pipeline fails; a stream cannot detect that its reader is unresponsive. Thread-safe.
  */
 final class RemotePeer {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
@@ -85,7 +85,7 @@ final class RemotePeer {
         if (writer == null) writer = writers.get(StreamType.MESSAGES);
         boolean dropped = !(writer == null ? pipeline.offer(message) : writer.offer(message));
         if (dropped) local.metrics().sendFailed(id, 1);
-        // Raft hears of it once for each run of drops.
+        // Notify Raft once per series of drops.
         if (dropped == dropping) return;
         dropping = dropped;
         if (dropped && connectedSince.isPresent()) local.handler().onUnreachable(id);
@@ -100,7 +100,10 @@ final class RemotePeer {
                 .whenComplete((done, thrown) -> snapshots.remove(upload));
     }
 
-    /** Writes a stream that the peer asks for, in the place of an older one, until it ends. */
+    /**
+     * Serves a stream that the peer has requested until it ends. Replaces any previous stream of
+     * that type.
+     */
     void serveStream(StreamType streamType, PeerConnection connection) throws IOException {
         var writer = new StreamWriter(local, id, streamType, connection);
         onConnected();
@@ -108,7 +111,7 @@ final class RemotePeer {
         if (previous != null) previous.close();
         readerDialers.forEach(ReconnectingDialer::wake);
         try {
-            // After the put, so that either this or end() sees the other.
+            // Checked after the put, so that a concurrent close() cannot miss the writer.
             if (!closed) writer.write();
         } finally {
             writers.remove(streamType, writer);
@@ -131,7 +134,7 @@ final class RemotePeer {
         if (!closed) local.handler().onUnreachable(id);
     }
 
-    /** False when the peer was not connected. */
+    /** Marks the peer as disconnected. Returns false if it already was. */
     private synchronized boolean disconnect() {
         snapshots.forEach(SnapshotUpload::cancel);
         if (connectedSince.isEmpty()) return false;
@@ -140,7 +143,7 @@ final class RemotePeer {
         return true;
     }
 
-    /** Cuts all connections; their threads end soon after. */
+    /** Closes all connections. Their threads exit shortly afterwards. */
     synchronized void close() {
         closed = true;
         disconnect();

@@ -9,6 +9,7 @@ import io.quorate.spi.transport.TransportException;
 import io.quorate.transport.common.PeerUrls;
 
 import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
+import org.jspecify.annotations.Nullable;
 
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -20,11 +21,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One snapshot on its way to a peer (PE-06), on a connection of its own. That is made when the
- * first bytes are there, for etcd gives up a sender that is silent for five seconds.
+ * Sends one snapshot to a peer on its own connection. The connection is opened only when the first
+ * bytes are available, because etcd disconnects a sender that is silent for five seconds.
  *
- * <p>The receiver says nothing until it has all on its disk, so no time-out fits. A snapshot is
- * cancelled instead when the peer stops answering probes.
+ * <p>The receiver responds only after it has stored everything, so no timeout applies. Instead, the
+ * upload is canceled if the peer stops responding to probes.
  */
 final class SnapshotUpload extends OutputStream {
     static final String PATH = "/raft/snapshot";
@@ -35,11 +36,11 @@ final class SnapshotUpload extends OutputStream {
     private final byte[] header;
     private final ReconnectingDialer dialer;
 
-    /** What the answer means: why the snapshot was not taken, or empty. */
+    /** Completes with the failure, or empty if the peer accepted the snapshot. */
     private final CompletableFuture<Optional<IOException>> response = new CompletableFuture<>();
 
-    // Null before the first bytes.
-    private ChunkedOutputStream chunks;
+    // Null until the first write.
+    private @Nullable ChunkedOutputStream chunks;
 
     SnapshotUpload(TransportContext local, Peer peer, List<MemberUrl> urls, byte[] header) {
         this.local = local;
@@ -50,9 +51,9 @@ final class SnapshotUpload extends OutputStream {
     }
 
     /**
-     * Sends the body and closes it, on the calling thread.
+     * Sends the body on the calling thread and closes it.
      *
-     * @throws TransportException unless the peer has taken it
+     * @throws TransportException unless the peer has accepted the snapshot
      */
     void send(SnapshotBody body) {
         try (body) {
@@ -63,12 +64,13 @@ final class SnapshotUpload extends OutputStream {
             chunks().flush();
             if (response.join().isPresent()) throw response.join().get();
         } catch (IOException | RuntimeException e) {
-            // The refusal of the receiver says more than the broken pipe that follows it.
+            // The receiver's rejection is more informative than the broken pipe that follows it.
             Optional<IOException> rejection = response.getNow(Optional.empty());
             Exception cause = rejection.isPresent() ? rejection.get() : e;
             local.metrics().sendFailed(peer.memberId(), 1);
             throw new TransportException(
-                    "a snapshot did not reach peer %x: %s"
+                    "failed to send snapshot to peer %x: %s"
+                            .formatted(peer.memberId(), cause.getMessage())
                             .formatted(peer.memberId(), cause.getMessage()),
                     cause);
         } finally {
@@ -76,9 +78,9 @@ final class SnapshotUpload extends OutputStream {
         }
     }
 
-    /** Makes {@link #send} fail. Any thread. */
+    /** Makes {@link #send} fail. Thread-safe. */
     void cancel() {
-        fail(new IOException("the peer does not answer, or was removed"));
+        fail(new IOException("the peer is not responding, or was removed"));
     }
 
     private void fail(IOException cause) {

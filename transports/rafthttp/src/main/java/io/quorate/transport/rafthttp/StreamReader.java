@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Asks a peer for one of its streams and reads it, again and again, on a thread of its own. */
+/** Requests one stream from a peer and reads it, reconnecting as needed. Runs on its own thread. */
 final class StreamReader implements Runnable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
 
@@ -31,7 +31,10 @@ final class StreamReader implements Runnable {
     private String lastError = "";
 
     /**
-     * @param onAttempt hears of each attempt: at which URL the peer lets this member in, if it does
+     * Creates a reader.
+     *
+     * @param onAttempt receives the result of each attempt: the URL at which the peer admitted this
+     *     member, or empty
      */
     StreamReader(
             TransportContext local,
@@ -68,7 +71,10 @@ final class StreamReader implements Runnable {
         }
     }
 
-    /** Returns only when the peer has not heard of this member yet. */
+    /**
+     * Reads the stream until it fails. Returns normally only if the peer does not know this member
+     * yet.
+     */
     private void readStream(PeerConnection connection, MemberUrl url) throws IOException {
         HttpMessageHead request =
                 PeerHeaders.request(
@@ -88,13 +94,13 @@ final class StreamReader implements Runnable {
         }
     }
 
-    /** A peer that is down is nothing to warn of, and no error is worth a line each second. */
+    /** Logs a peer that is down at INFO, and does not repeat the same error. */
     private void reportFailure(MemberUrl url, Exception e) {
         if (e instanceof PeerRejectedException rejected) {
             local.handler().onRejected(peer.memberId(), rejected.reason(), rejected.getMessage());
             return;
         }
-        String error = Objects.requireNonNullElse(e.getMessage(), "it has ended");
+        String error = Objects.requireNonNullElse(e.getMessage(), "end of stream");
         boolean down =
                 e instanceof SocketException
                         || e instanceof SocketTimeoutException

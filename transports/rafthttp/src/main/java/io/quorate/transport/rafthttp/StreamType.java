@@ -5,12 +5,12 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The two streams to a member (PE-05). Large appends on one hold up no heartbeat on the other. */
+/** The two streams to a member. They are separate so that large appends do not delay heartbeats. */
 enum StreamType {
-    /** Any messages, each behind its length. */
+    /** Length-prefixed messages of any type. */
     MESSAGES("/raft/stream/message/"),
 
-    /** Appends, in the frames that {@link MsgAppV2Decoder} describes. */
+    /** Appends, in the format that {@link MsgAppV2Decoder} describes. */
     APPENDS("/raft/stream/msgapp/");
 
     private final String prefix;
@@ -19,13 +19,13 @@ enum StreamType {
         this.prefix = prefix;
     }
 
-    /** Reads the messages of one stream. */
+    /** Decodes the messages of one stream. */
     interface Decoder {
-        /** Waits for the next message; what only keeps the stream alive is passed over. */
+        /** Waits for the next message, skipping keep-alives. */
         byte[] next() throws IOException;
     }
 
-    /** Where a member asks for this stream. */
+    /** Returns the path at which a member requests this stream. */
     String path(long receiver) {
         return prefix + Long.toHexString(receiver);
     }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A stream that a peer has asked for, with the messages that wait for it. */
+/** Writes queued messages to a stream that a peer has requested. */
 final class StreamWriter {
     private final TransportContext local;
     private final long to;
@@ -26,14 +26,14 @@ final class StreamWriter {
         this.queue = local.newQueue();
     }
 
-    /** False when the message is dropped. Any thread. */
+    /** Queues a message, and returns false if it is dropped. Thread-safe. */
     boolean offer(byte[] message) {
         return queue.offer(message);
     }
 
-    /** Answers the request, on the calling thread, until the connection breaks or is ended. */
+    /** Writes the response on the calling thread until the connection fails or is closed. */
     void write() throws IOException {
-        // The peer says nothing more; a read notices at once when it goes, a write only later.
+        // The peer sends nothing more, but a read detects a disconnect sooner than a write.
         connection.disableReadTimeout();
         Thread.ofVirtual()
                 .name("peer-end-of-" + Long.toHexString(to))
@@ -51,7 +51,7 @@ final class StreamWriter {
                 batch.clear();
             }
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this thread", e);
+            throw new AssertionError("unexpected interrupt", e);
         }
     }
 
@@ -66,7 +66,7 @@ final class StreamWriter {
         local.metrics().sent(to, bytes);
     }
 
-    /** Drops what waits, and cuts the connection. Any thread. */
+    /** Drops the queued messages and closes the connection. Thread-safe. */
     void close() {
         local.metrics().sendFailed(to, queue.suspend());
         queue.close();

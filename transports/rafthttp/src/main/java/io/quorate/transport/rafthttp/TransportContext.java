@@ -7,7 +7,7 @@ import io.quorate.transport.common.MessageQueue;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
-/** This member, as all parts of its transport share it. */
+/** The local member's environment and resources, shared by all parts of the transport. */
 record TransportContext(
         TransportEnv env,
         TransportSettings settings,
@@ -21,7 +21,7 @@ record TransportContext(
         return env.metrics();
     }
 
-    /** Hands a message to the member. */
+    /** Counts a received message and passes it to the handler. */
     void deliver(long from, byte[] message) {
         metrics().received(from, message.length);
         handler.onMessage(from, message);

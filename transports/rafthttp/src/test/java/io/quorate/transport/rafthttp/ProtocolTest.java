@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** The bytes on the wire. The test plays member b2 of etcd by hand; member a1 is the transport. */
+/** Tests the wire format. The test acts as etcd member b2, and the transport is member a1. */
 @Timeout(120)
 final class ProtocolTest {
     private static final String APPEND = "0803 10b201 18a101 2005";
@@ -210,7 +210,7 @@ final class ProtocolTest {
         assertEquals("REMOVED", received.take());
     }
 
-    /** A connection whose first head was read. */
+    /** A connection whose first message head has been read. */
     private record Exchange(Socket socket, HttpMessageHead head) {
         HttpBodyInputStream body() throws IOException {
             return new HttpBodyInputStream(head, socket.getInputStream());
@@ -234,7 +234,7 @@ final class ProtocolTest {
         }
     }
 
-    /** Gives the stream that is asked for, with each byte in a chunk of its own. */
+    /** Serves the requested stream, with each byte in its own chunk. */
     private void serveStream(String path, String hex) throws IOException {
         Exchange exchange = acceptRequest(path);
         exchange.write(

@@ -26,7 +26,7 @@ final class RaftHttpTransportIT extends TransportContract {
         return Map.of("queue-bytes", "1MiB", "ping-interval", "100ms", "backoff-max", "50ms");
     }
 
-    /** The protocol is etcd's, and has none. */
+    /** etcd's protocol has no checksums. */
     @Override
     protected boolean hasChecksums() {
         return false;

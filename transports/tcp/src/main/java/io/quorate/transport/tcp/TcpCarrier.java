@@ -11,7 +11,7 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.util.List;
 
-/** The frames of a link right on the socket. */
+/** Carries the framed protocol directly on the socket. */
 final class TcpCarrier implements Carrier {
     @Override
     public String name() {

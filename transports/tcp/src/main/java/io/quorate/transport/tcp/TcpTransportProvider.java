@@ -6,7 +6,7 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.transport.common.framed.FramedTransport;
 
-/** The transport {@code tcp}. */
+/** Provides the {@code tcp} transport. */
 public final class TcpTransportProvider implements TransportProvider {
     @Override
     public String name() {
@@ -25,7 +25,7 @@ public final class TcpTransportProvider implements TransportProvider {
 
     @Override
     public String description() {
-        return "framed sockets on virtual threads, plain or TLS";
+        return "checksummed frames over TCP, plain or TLS";
     }
 
     @Override

@@ -23,8 +23,8 @@ final class TcpTransportIT extends TransportContract {
 
     @Override
     protected Map<String, String> smallQueueSettings() {
-        // Senders write by themselves here. No time-out is to free one that waits for its peer,
-        // and no ping is to make them queue their messages instead.
+        // This transport writes on the sender's thread. Long intervals ensure that no timeout frees
+        // a blocked sender and no ping forces messages into the queue.
         return Map.of(
                 "queue-bytes",
                 "1MiB",

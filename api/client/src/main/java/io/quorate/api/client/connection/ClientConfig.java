@@ -1,7 +1,5 @@
 package io.quorate.api.client.connection;
 
-import io.quorate.api.client.Client;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -10,26 +8,34 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 
 /**
- * How a {@link Client} reaches its cluster.
+ * The configuration of a {@code Client}. Immutable: start with {@link #of} and use the {@code with}
+ * methods.
  *
- * @param endpoints {@code http://host:port}, {@code https://host:port} or {@code host:port}; at
- *     least one. Calls go round them; one that does not answer is left out for a while
- * @param tls for https endpoints and those without a scheme; without it https uses the JVM's trust
- * @param credentials user and password, exchanged for a token before the first call
- * @param connectTimeout for one endpoint: name look-up, connection and TLS handshake
- * @param callTimeout deadline of each unary call, with its retries; zero for none
- * @param keepAliveInterval quiet time after which open calls are checked with a PING; zero for
- *     never. Below 10 s counts as 10 s, because servers punish more
- * @param keepAliveTimeout how long to wait for an answer to it
- * @param keepAliveWithoutCalls whether to check connections without open calls too
- * @param maxSendBytes largest request
- * @param maxReceiveBytes largest response message
- * @param requireLeader whether a member without a leader shall refuse calls and end watches, rather
- *     than serve what it has
- * @param retries attempts after the first, for calls that may be repeated
- * @param retryBackoff mean wait before another attempt, from the second round over all endpoints
- * @param threadFactory makes the threads that connect and read, one for each connection and for
- *     each short task; virtual ones unless told otherwise
+ * @param endpoints at least one of {@code http://host:port}, {@code https://host:port} or {@code
+ *     host:port}. Requests are distributed round-robin, and an unreachable endpoint is skipped
+ *     temporarily
+ * @param tls applies to {@code https} endpoints and to endpoints without a scheme. If empty, {@code
+ *     https} uses the default trust roots
+ * @param credentials the user name and password, which are exchanged for an auth token before the
+ *     first request
+ * @param connectTimeout the timeout for connecting to one endpoint: name resolution, TCP connect
+ *     and TLS handshake
+ * @param callTimeout the timeout of each unary RPC, including its retries; zero for none
+ * @param keepAliveInterval the idle time after which a connection with active RPCs is probed with
+ *     an HTTP/2 PING; zero disables pings. Values below 10 s are raised to 10 s, because servers
+ *     close connections that ping more often
+ * @param keepAliveTimeout how long to wait for a response to that PING
+ * @param keepAliveWithoutCalls whether to also ping connections without active RPCs
+ * @param maxSendBytes the maximum size of a request message
+ * @param maxReceiveBytes the maximum size of a response message
+ * @param requireLeader whether a member without a leader must reject requests and cancel watches
+ *     instead of serving possibly stale data
+ * @param retries the maximum number of attempts after the first, for requests that are safe to
+ *     retry
+ * @param retryBackoff the mean delay before a retry, applied each time all endpoints have been
+ *     tried
+ * @param threadFactory creates one reader thread per connection and one thread per short task, such
+ *     as connecting; virtual threads by default
  */
 public record ClientConfig(
         List<String> endpoints,
@@ -48,10 +54,10 @@ public record ClientConfig(
         ThreadFactory threadFactory) {
 
     /**
-     * A user of the cluster.
+     * The credentials of a user. {@link #toString} omits the password.
      *
-     * @param user name
-     * @param password may be empty
+     * @param user the user name
+     * @param password the password; may be empty
      */
     public record Credentials(String user, String password) {
         public Credentials {
@@ -66,7 +72,7 @@ public record ClientConfig(
     }
 
     public ClientConfig {
-        // Lists of scripts end in a comma.
+        // Lists built by scripts often have a trailing comma.
         endpoints = endpoints.stream().filter(endpoint -> !endpoint.isBlank()).toList();
         Objects.requireNonNull(tls, "tls");
         Objects.requireNonNull(credentials, "credentials");
@@ -84,14 +90,20 @@ public record ClientConfig(
                 || keepAliveInterval.isNegative()
                 || keepAliveTimeout.isNegative()
                 || retryBackoff.isNegative()) {
-            throw new IllegalArgumentException("a duration is negative");
+            throw new IllegalArgumentException("timeouts and intervals must not be negative");
         }
         if (maxSendBytes < 1 || maxReceiveBytes < 1 || retries < 0) {
-            throw new IllegalArgumentException("a limit is out of range");
+            throw new IllegalArgumentException(
+                    "message size limits must be positive, and retries must not be negative");
         }
     }
 
-    /** clientv3's defaults: 2 MiB to send, no limit to receive, no call timeout, no PINGs. */
+    /**
+     * Returns a configuration with the defaults of etcd's clientv3: requests of at most 2 MiB,
+     * responses of any size, no RPC timeout and no keepalive pings.
+     *
+     * @throws IllegalArgumentException if there is no endpoint, or one is malformed
+     */
     public static ClientConfig of(String... endpoints) {
         return new ClientConfig(
                 List.of(endpoints),
@@ -110,18 +122,22 @@ public record ClientConfig(
                 Thread.ofVirtual().name("quorate-client-", 0).factory());
     }
 
+    /** Returns a copy with the given endpoints. */
     public ClientConfig withEndpoints(List<String> newEndpoints) {
         return with(builder -> builder.endpoints = newEndpoints);
     }
 
+    /** Returns a copy with the given TLS configuration. */
     public ClientConfig withTls(ClientTlsConfig settings) {
         return with(builder -> builder.tls = Optional.of(settings));
     }
 
+    /** Returns a copy that authenticates as the given user. */
     public ClientConfig withCredentials(String user, String password) {
         return with(builder -> builder.credentials = Optional.of(new Credentials(user, password)));
     }
 
+    /** Returns a copy with the given {@link #connectTimeout} and {@link #callTimeout}. */
     public ClientConfig withTimeouts(Duration connect, Duration call) {
         return with(builder -> {
             builder.connectTimeout = connect;
@@ -129,6 +145,7 @@ public record ClientConfig(
         });
     }
 
+    /** Returns a copy with the given {@link #keepAliveInterval} and {@link #keepAliveTimeout}. */
     public ClientConfig withKeepAlive(Duration interval, Duration timeout) {
         return with(builder -> {
             builder.keepAliveInterval = interval;
@@ -136,10 +153,12 @@ public record ClientConfig(
         });
     }
 
+    /** Returns a copy with the given {@link #keepAliveWithoutCalls}. */
     public ClientConfig withKeepAliveWithoutCalls(boolean enabled) {
         return with(builder -> builder.keepAliveWithoutCalls = enabled);
     }
 
+    /** Returns a copy with the given {@link #maxSendBytes} and {@link #maxReceiveBytes}. */
     public ClientConfig withLimits(int sendBytes, int receiveBytes) {
         return with(builder -> {
             builder.maxSendBytes = sendBytes;
@@ -147,10 +166,12 @@ public record ClientConfig(
         });
     }
 
+    /** Returns a copy with the given {@link #requireLeader}. */
     public ClientConfig withRequireLeader(boolean require) {
         return with(builder -> builder.requireLeader = require);
     }
 
+    /** Returns a copy with the given {@link #retries} and {@link #retryBackoff}. */
     public ClientConfig withRetries(int attempts, Duration backoff) {
         return with(builder -> {
             builder.retries = attempts;
@@ -158,6 +179,7 @@ public record ClientConfig(
         });
     }
 
+    /** Returns a copy with the given thread factory. */
     public ClientConfig withThreads(ThreadFactory factory) {
         return with(builder -> builder.threadFactory = factory);
     }
@@ -168,7 +190,7 @@ public record ClientConfig(
         return builder.build();
     }
 
-    /** A configuration while it is changed. */
+    /** A mutable copy of a configuration. */
     private static final class Builder {
         private List<String> endpoints;
         private Optional<ClientTlsConfig> tls;

@@ -11,13 +11,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Where a member listens for clients.
+ * A parsed client endpoint of a member.
  *
- * @param host name or address, without brackets; of a socket in the file system the name that its
- *     certificate must have, which is the file's name up to a colon
- * @param parsePort 1 to 65535; 0 for a socket in the file system
- * @param tls whether to speak TLS
- * @param parseUnixSocket the socket in the file system; empty for a port
+ * @param host the host name or IP address, without brackets. For a Unix domain socket, the name
+ *     that the server's certificate must match: the file name up to the first colon
+ * @param parsePort 1 to 65535; 0 for a Unix domain socket
+ * @param tls whether the connection uses TLS
+ * @param parseUnixSocket the path of the Unix domain socket; empty for TCP
  */
 public record ClientEndpoint(
         String host, int parsePort, boolean tls, Optional<Path> parseUnixSocket) {
@@ -25,12 +25,13 @@ public record ClientEndpoint(
     private static final int DEFAULT_TLS_PORT = 443;
 
     /**
-     * Reads what users write: {@code http://host:port}, {@code https://host:port}, {@code
-     * host:port}, {@code unix:path} or {@code unixs:path}, the last two also with {@code //} before
-     * the path. Without a scheme and with {@code unix} it is TLS if the client has TLS settings, as
-     * in etcd's client.
+     * Parses {@code http://host:port}, {@code https://host:port}, {@code host:port}, {@code
+     * unix:path} or {@code unixs:path}. The last two may have {@code //} before the path. As in
+     * etcd's client, {@code unix} endpoints and endpoints without a scheme use TLS if TLS is
+     * configured.
      *
-     * @throws IllegalArgumentException with a text for users
+     * @throws IllegalArgumentException if the endpoint is malformed; the message is suitable for
+     *     users
      */
     public static ClientEndpoint parse(String text, boolean tlsConfigured) {
         String address = text.strip();
@@ -75,9 +76,9 @@ public record ClientEndpoint(
                 return new ClientEndpoint(host, 0, tls, Optional.of(file));
             }
         } catch (InvalidPathException e) {
-            // Told below, with the whole endpoint.
+            // Reported below, with the full endpoint.
         }
-        throw new IllegalArgumentException("endpoint \"" + text + "\" names no file");
+        throw new IllegalArgumentException("endpoint \"" + text + "\" has no socket path");
     }
 
     private static int parsePort(String text, String digits) {
@@ -87,22 +88,22 @@ public record ClientEndpoint(
                 return port;
             }
         } catch (NumberFormatException e) {
-            // Told below, with the whole endpoint.
+            // Reported below, with the full endpoint.
         }
         throw new IllegalArgumentException(
                 "endpoint \"" + text + "\": the port must be 1 to 65535");
     }
 
-    /** The path of a socket in the file system, else host and port; for people. */
+    /** Returns the address for messages: the socket path, or the host and port. */
     String displayAddress() {
         return parseUnixSocket.isPresent()
                 ? parseUnixSocket.get().toString()
                 : MemberUrl.hostPort(host, parsePort);
     }
 
-    /** Host and port as HTTP writes them. */
+    /** Returns the value of the {@code :authority} pseudo-header. */
     public String authority() {
-        // A file's name may have any character, and no server looks at it.
+        // A file name may contain any character, and servers ignore the authority.
         if (parseUnixSocket.isPresent()) return "localhost";
         return MemberUrl.hostPort(serverName(), parsePort);
     }

@@ -9,16 +9,17 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * TLS by PEM files, as etcd's tools take them. The files are read at each new connection, so that
- * renewed certificates are used without a restart.
+ * The TLS configuration of a client, as PEM files like those that etcd's tools take. The files are
+ * reread for each new connection, so renewed certificates take effect without a restart.
  *
- * @param trustedCa certificates of the authorities that may have signed the server's; without it
- *     the system roots as Go finds them ({@code SSL_CERT_FILE}, {@code SSL_CERT_DIR}, the bundle of
- *     the operating system), or those of {@code javax.net.ssl.trustStore} if that is set
- * @param certificate this client's certificate chain, for servers that ask for one
- * @param key its private key: PKCS #8, PKCS #1 or SEC 1, unencrypted
- * @param insecureSkipVerify accepts any server; for tests
- * @param serverName the name the server's certificate must have, if not the endpoint's host
+ * @param trustedCa the CA certificates for verifying the server. If empty, the system roots are
+ *     located as in Go ({@code SSL_CERT_FILE}, {@code SSL_CERT_DIR}, the operating system's
+ *     bundle), unless {@code javax.net.ssl.trustStore} is set
+ * @param certificate the client certificate chain, for mutual TLS
+ * @param key the unencrypted private key of that certificate, in PKCS #8, PKCS #1 or SEC 1 format
+ * @param insecureSkipVerify disables verification of the server certificate; for tests only
+ * @param serverName the name that the server certificate must match, if it differs from the
+ *     endpoint's host
  */
 public record ClientTlsConfig(
         Optional<Path> trustedCa,
@@ -32,17 +33,20 @@ public record ClientTlsConfig(
         Objects.requireNonNull(serverName, "serverName");
         if (certificate.isPresent() != key.isPresent()) {
             throw new IllegalArgumentException(
-                    "certificate and key go together; one of them is missing");
+                    "the client certificate and key must be specified together");
         }
     }
 
-    /** Trusts servers whose certificate was signed by one of the file's. */
+    /** Returns a configuration that trusts the CA certificates in the given file. */
     public static ClientTlsConfig trusting(Path ca) {
         return new ClientTlsConfig(
                 Optional.of(ca), Optional.empty(), Optional.empty(), false, Optional.empty());
     }
 
-    /** As {@link #trusting}, and shows this certificate to servers (mutual TLS). */
+    /**
+     * Returns a configuration for mutual TLS that trusts {@code ca} and presents the given client
+     * certificate.
+     */
     public static ClientTlsConfig mutual(Path ca, Path certificate, Path key) {
         return new ClientTlsConfig(
                 Optional.of(ca),
@@ -53,10 +57,10 @@ public record ClientTlsConfig(
     }
 
     /**
-     * These files for other uses, such as HTTP requests to a member.
+     * Creates an {@link SSLContext} from these files, for example for HTTP requests to a member.
      *
-     * @throws IOException when a file cannot be read
-     * @throws GeneralSecurityException when one cannot be used
+     * @throws IOException if a file cannot be read
+     * @throws GeneralSecurityException if a certificate or key is invalid
      */
     public SSLContext context() throws IOException, GeneralSecurityException {
         return TlsSockets.context(Optional.of(this));

@@ -1,5 +1,7 @@
 package io.quorate.api.client.connection;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 
 /**
@@ -63,7 +65,8 @@ public final class ConnectionException extends IOException {
     private final Reason reason;
     private final String problem;
 
-    ConnectionException(ClientEndpoint endpoint, Reason reason, String detail, Throwable cause) {
+    ConnectionException(
+            ClientEndpoint endpoint, Reason reason, String detail, @Nullable Throwable cause) {
         super(cause);
         this.reason = reason;
         this.problem = "connection to " + endpoint.displayAddress() + " failed: " + detail;

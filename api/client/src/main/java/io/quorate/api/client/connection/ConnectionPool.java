@@ -4,6 +4,8 @@ import io.grpc.Status;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,28 +17,32 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One connection for each endpoint, made when it is first needed and again after it is lost. Calls
- * go round the endpoints; one that could not be reached is passed over while others can.
+ * Maintains one connection per endpoint, established on first use and re-established after a
+ * failure. Endpoints are selected round-robin; one that recently failed is skipped while others are
+ * available. Internal to the client.
  *
- * <p>Thread-safe. Nothing blocks with the monitor held; connecting is done by tasks.
+ * <p>Thread-safe. No blocking operation runs under the monitor; connections are established by
+ * executor tasks.
  */
 public final class ConnectionPool implements AutoCloseable {
-    /** How long an endpoint that failed is left out while others work. */
+    /** How long a failed endpoint is skipped while others are available. */
     private static final long COOL_DOWN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** An endpoint and what is known of it; guarded by the monitor of Connections. */
+    /** The connection state of one endpoint. Guarded by the monitor of the pool. */
     private static final class EndpointState {
         final ClientEndpoint endpoint;
-        GrpcClientConnection connection;
-        CompletableFuture<GrpcClientConnection> connecting;
+        @Nullable GrpcClientConnection connection;
+        @Nullable CompletableFuture<GrpcClientConnection> connecting;
 
-        /** When it may be tried again, as System.nanoTime; meaningful if {@link #failed}. */
+        /**
+         * The {@code System.nanoTime()} at which the cool-down ends. Valid only if {@link #failed}.
+         */
         long retryAtNanos;
 
         boolean failed;
 
-        /** Of the latest connection attempt; null if that succeeded or there was none. */
-        ConnectionException failure;
+        /** The failure of the latest connection attempt; null if it succeeded or there was none. */
+        @Nullable ConnectionException failure;
 
         void markFailed() {
             failed = true;
@@ -83,14 +89,14 @@ public final class ConnectionPool implements AutoCloseable {
         return result;
     }
 
-    /** Endpoints known now. */
+    /** Returns the number of endpoints. */
     public synchronized int size() {
         return states.size();
     }
 
     /**
-     * A connection for the next call. Completes exceptionally with an {@link IOException} when its
-     * endpoint cannot be reached; the next call then goes to another.
+     * Returns a connection to the next endpoint. The future fails with an {@link IOException} if
+     * that endpoint cannot be reached; the following call then selects another.
      */
     public CompletableFuture<GrpcClientConnection> next() {
         CompletableFuture<GrpcClientConnection> connecting;
@@ -121,7 +127,7 @@ public final class ConnectionPool implements AutoCloseable {
                 return state;
             }
         }
-        // None is known to work: try them again, one after the other.
+        // All endpoints are cooling down, so retry them round-robin.
         EndpointState state = states.get(nextIndex % states.size());
         nextIndex = (nextIndex + 1) % states.size();
         return state;
@@ -169,7 +175,9 @@ public final class ConnectionPool implements AutoCloseable {
         return states.stream().map(state -> state.failure).filter(Objects::nonNull).toList();
     }
 
-    /** A call on this connection found its member unavailable: prefer others for now. */
+    /**
+     * Starts the cool-down of an endpoint after an RPC on its connection failed with UNAVAILABLE.
+     */
     public synchronized void markUnavailable(GrpcClientConnection connection) {
         for (EndpointState state : states) {
             if (state.connection == connection) {
@@ -178,7 +186,10 @@ public final class ConnectionPool implements AutoCloseable {
         }
     }
 
-    /** From now on calls go to these; connections to others end when their calls have. */
+    /**
+     * Replaces the endpoints. Connections to removed endpoints close once their RPCs have
+     * completed.
+     */
     public void replace(List<String> endpoints) {
         List<EndpointState> requested = parseEndpoints(endpoints);
         List<GrpcClientConnection> dropped = new ArrayList<>();

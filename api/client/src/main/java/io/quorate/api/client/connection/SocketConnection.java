@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A socket, with or without TLS, under a {@link GrpcClientConnection}: one thread reads, any thread
- * that has something to say writes.
+ * Connects a {@link GrpcClientConnection} to a plaintext or TLS socket. A dedicated thread reads
+ * from the socket; writes happen on whichever thread has data to send.
  */
 final class SocketConnection implements ByteSink {
     private static final int READ_BUFFER_BYTES = 32 << 10;
@@ -43,14 +43,15 @@ final class SocketConnection implements ByteSink {
     }
 
     /**
-     * Connects, by the calling thread, and waits until the server has spoken HTTP/2. A process that
-     * hangs, or is about to end, still accepts connections; a write sent there would be lost, and
-     * nobody could tell that it surely was.
+     * Connects on the calling thread and waits for the server's HTTP/2 SETTINGS. A process that is
+     * hung or about to exit still accepts TCP connections. A write sent to it would be lost, and
+     * the client could not prove that a retry is safe.
      *
-     * @param timeout for each of connecting, TLS and the server's first word
-     * @param readerThreadFactory makes the thread that reads
-     * @throws IOException when no address of the host takes the connection in time, TLS fails, or
-     *     what is there speaks no HTTP/2
+     * @param timeout applies separately to the TCP connect, the TLS handshake and the wait for
+     *     SETTINGS
+     * @param readerThreadFactory creates the reader thread
+     * @throws IOException if no address of the host accepts the connection in time, the TLS
+     *     handshake fails, or the server does not speak HTTP/2
      */
     static GrpcClientConnection open(
             ClientEndpoint endpoint,
@@ -174,10 +175,11 @@ final class SocketConnection implements ByteSink {
     @Override
     public void close() {
         try {
-            // Not the TLS socket: its close may wait for a writer.
+            // Closes the underlying socket, because closing the TLS socket may block on a
+            // concurrent write.
             rawSocket.close();
         } catch (IOException e) {
-            // Nothing to do about it; the descriptor is released either way.
+            // The file descriptor is released even if close fails.
         }
     }
 }

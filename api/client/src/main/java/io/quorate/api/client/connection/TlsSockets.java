@@ -13,14 +13,15 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/** Puts TLS with ALPN "h2" on a connected socket. */
+/** Layers TLS with the ALPN protocol {@code h2} over a connected socket. */
 final class TlsSockets {
     private TlsSockets() {}
 
     /**
-     * Shakes hands, by the calling thread, under the socket's read timeout.
+     * Performs the handshake on the calling thread, subject to the socket's read timeout.
      *
-     * @throws ConnectionException also when the files cannot be used, naming the file
+     * @throws ConnectionException if the handshake fails, or if a configured file is unusable, in
+     *     which case the message names the file
      */
     static SSLSocket wrap(Socket socket, ClientEndpoint endpoint, Optional<ClientTlsConfig> tls)
             throws IOException {
@@ -63,7 +64,7 @@ final class TlsSockets {
         return tlsSocket;
     }
 
-    /** Names from DNS end with one; those in certificates and in SNI do not. */
+    /** Names from DNS may have a trailing dot; names in certificates and SNI do not. */
     private static String stripTrailingDot(String name) {
         return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }

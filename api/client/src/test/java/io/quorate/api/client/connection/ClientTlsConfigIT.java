@@ -32,7 +32,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/** TLS by PEM files against grpc-java's server; certificates made by keytool. */
+/**
+ * Tests TLS with PEM files against grpc-java's server. The certificates are generated with keytool.
+ */
 @Timeout(60)
 final class ClientTlsConfigIT {
     private static final char[] PASSWORD = "password".toCharArray();
@@ -121,7 +123,7 @@ final class ClientTlsConfigIT {
                         + "-----\n");
     }
 
-    /** RFC 8017, A.1.2. */
+    /** Encodes a key as specified in RFC 8017, appendix A.1.2. */
     private static byte[] pkcs1(RSAPrivateCrtKey key) {
         return der(
                 0x30,
@@ -136,7 +138,7 @@ final class ClientTlsConfigIT {
                 integer(key.getCrtCoefficient()));
     }
 
-    /** RFC 5915, with the curve named. */
+    /** Encodes a key as specified in RFC 5915, with a named curve. */
     private static byte[] sec1(ECPrivateKey key) {
         byte[] secret = new byte[32];
         byte[] number = key.getS().toByteArray();
@@ -189,7 +191,7 @@ final class ClientTlsConfigIT {
         ClientConfig config =
                 ClientConfig.of(endpoint)
                         .withRetries(0, Duration.ofMillis(1))
-                        // The first handshake of a process is slow.
+                        // The first handshake in a JVM is slow.
                         .withTimeouts(Duration.ofSeconds(30), Duration.ZERO);
         Client client = Client.connect(tls.map(config::withTls).orElse(config));
         clients.add(client);
@@ -277,11 +279,11 @@ final class ClientTlsConfigIT {
         Path key = file("server.key");
         assertTrue(
                 failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(key)))
-                        .contains(key + " holds no PEM certificate"));
+                        .contains(key + " contains no PEM certificate"));
         ClientTlsConfig swapped =
                 ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file("client.crt"));
         assertTrue(
                 failureMessage(endpoint, Optional.of(swapped))
-                        .contains("holds no PEM private key"));
+                        .contains("contains no PEM private key"));
     }
 }

@@ -3,16 +3,16 @@ package io.quorate.api.common;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** Sizes for people, as etcd has them in its log and tables: {@code 512 B}, {@code 20 kB}. */
+/** Formats byte counts as etcd does in logs and tables: {@code 512 B}, {@code 20 kB}. */
 public final class ByteSizes {
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
 
     private ByteSizes() {}
 
     /**
-     * The number in powers of 1000, with one digit behind the point where there is one before it.
+     * Formats a size in SI units (powers of 1000), with one decimal place for values below 10.
      *
-     * @param bytes unsigned
+     * @param bytes an unsigned byte count
      */
     public static String format(long bytes) {
         int unit = 0;
@@ -23,7 +23,7 @@ public final class ByteSizes {
         }
         double rounded = Math.floor(size * 10 + 0.5) / 10;
         int digits = unit > 0 && rounded < 10 ? 1 : 0;
-        // Go prints 20.5 without digits as 20.
+        // Rounds half to even, because Go formats 20.5 without decimals as 20.
         return new BigDecimal(rounded).setScale(digits, RoundingMode.HALF_EVEN).toPlainString()
                 + " "
                 + UNITS[unit];

@@ -3,19 +3,19 @@ package io.quorate.api.common;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Byte strings: the tools keep keys, values, arguments and output as Strings that hold one byte in
- * each character (ISO-8859-1). Like Go's strings they carry any bytes unharmed, whatever the locale
- * says, from the command line to the server and back to the terminal.
+ * Utilities for byte strings: strings that hold one byte per character (ISO-8859-1). The
+ * command-line tools use them for keys, values, arguments and output. Like Go's strings, they
+ * preserve arbitrary bytes from the command line to the server and back, regardless of the locale.
  */
 public final class ByteStrings {
     private ByteStrings() {}
 
-    /** The byte string of these bytes. */
+    /** Returns the byte string of the given bytes. */
     public static String of(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    /** The byte string of an ordinary text, in UTF-8. */
+    /** Returns the UTF-8 encoding of a Unicode string, as a byte string. */
     public static String encodeUtf8(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (text.charAt(i) >= 0x80) return of(text.getBytes(StandardCharsets.UTF_8));
@@ -23,17 +23,19 @@ public final class ByteStrings {
         return text;
     }
 
-    /** The bytes that a byte string holds. */
+    /** Returns the bytes of a byte string. */
     public static byte[] toArray(String bytes) {
         return bytes.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** The ordinary text whose UTF-8 a byte string holds; what is no UTF-8 becomes U+FFFD. */
+    /** Decodes a byte string as UTF-8. Invalid sequences become U+FFFD. */
     public static String decodeUtf8(String bytes) {
         return new String(toArray(bytes), StandardCharsets.UTF_8);
     }
 
-    /** The length in bytes, 1 to 4, of the character at {@code offset}; 0 where no valid one is. */
+    /**
+     * Returns the length of the UTF-8 sequence at an offset, 1 to 4 bytes, or 0 if it is invalid.
+     */
     static int characterLength(String bytes, int offset) {
         int first = bytes.charAt(offset);
         if (first < 0x80) return 1;
@@ -50,7 +52,7 @@ public final class ByteStrings {
         return overlong || outOfRange ? 0 : length;
     }
 
-    /** How many characters of UTF-8 a byte string has; a byte that is none counts as one. */
+    /** Counts the UTF-8 characters in a byte string. Each invalid byte counts as one character. */
     public static int countCharacters(String bytes) {
         int count = 0;
         for (int offset = 0; offset < bytes.length(); count++) {

@@ -3,13 +3,13 @@ package io.quorate.api.common;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds what was probably meant by a name that does not exist. */
+/** Finds "did you mean" suggestions for a misspelled name. */
 public final class ClosestMatch {
     private ClosestMatch() {}
 
     /**
-     * The candidate that is the fewest edits away, when that is few enough for a slip of the
-     * fingers; the first of several.
+     * Returns the candidate with the smallest edit distance, if that distance is small enough to be
+     * a typo. Ties go to the first candidate.
      */
     public static Optional<String> find(String name, Collection<String> candidates) {
         String best = null;
@@ -24,7 +24,10 @@ public final class ClosestMatch {
         return Optional.ofNullable(best);
     }
 
-    /** Inserted, deleted, replaced and swapped characters (optimal string alignment). */
+    /**
+     * Returns the optimal string alignment distance: the number of insertions, deletions,
+     * substitutions and transpositions.
+     */
     private static int distance(String source, String target) {
         int[][] edits = new int[source.length() + 1][target.length() + 1];
         for (int i = 0; i <= source.length(); i++) edits[i][0] = i;

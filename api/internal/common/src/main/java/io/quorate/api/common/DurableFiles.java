@@ -15,11 +15,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Atomic and durable creation of files and directories: stage, fsync, rename, fsync the parent.
- * After a kill, a power cut or a full disk, the target is either as before or complete.
+ * Creates files and directories atomically and durably: stage, fsync, rename, and fsync the parent.
+ * After a crash, a power failure or a full disk, the target is either unchanged or complete.
  *
- * <p>Thread-safe, but callers must not use one staging path concurrently. An interrupt of the
- * calling thread makes a method fail with an {@link IOException}.
+ * <p>Thread-safe, but callers must not use one staging path concurrently. If the calling thread is
+ * interrupted, a method fails with an {@link IOException}.
  */
 public final class DurableFiles {
     private DurableFiles() {}

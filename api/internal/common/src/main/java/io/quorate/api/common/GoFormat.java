@@ -6,9 +6,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Values in the text forms of Go's {@code strconv}, {@code time} and {@code fmt}, with their error
- * words: scripts of etcd's users read and match them. All texts are byte strings, see {@link
- * ByteStrings}; what cannot be read is a {@link InvalidValueException}.
+ * Parses and formats values like Go's {@code strconv}, {@code time} and {@code fmt} packages,
+ * including their error messages, which users' scripts may match. All strings are byte strings (see
+ * {@link ByteStrings}). Invalid input causes a {@link InvalidValueException}.
  */
 public final class GoFormat {
     private static final BigInteger INT64_MAX = BigInteger.valueOf(Long.MAX_VALUE);
@@ -24,7 +24,7 @@ public final class GoFormat {
 
     private GoFormat() {}
 
-    /** {@code strconv.ParseBool}. */
+    /** Parses a boolean like {@code strconv.ParseBool}. */
     public static boolean parseBool(String text) {
         return switch (text) {
             case "1", "t", "T", "TRUE", "true", "True" -> true;
@@ -34,10 +34,10 @@ public final class GoFormat {
     }
 
     /**
-     * {@code strconv.ParseInt} with 64 bits.
+     * Parses a signed 64-bit integer like {@code strconv.ParseInt}.
      *
-     * @param radix 2 to 36, or 0 to take it from the prefix (0x, 0o, 0b, 0); digits may then have
-     *     underscores between them
+     * @param radix 2 to 36, or 0 to infer it from the prefix (0x, 0o, 0b, 0), which also permits
+     *     underscores between digits
      */
     public static long parseInt(String text, int radix) {
         boolean negative = text.startsWith("-");
@@ -50,16 +50,16 @@ public final class GoFormat {
         return number.longValue();
     }
 
-    /** {@code strconv.ParseUint} with 64 bits; the result's bits are unsigned. */
+    /** Parses an unsigned 64-bit integer like {@code strconv.ParseUint}. */
     public static long parseUint(String text, int radix) {
         return parseUint(text, radix, 64);
     }
 
     /**
-     * {@code strconv.ParseUint}.
+     * Parses an unsigned integer like {@code strconv.ParseUint}.
      *
-     * @param radix 2 to 36, or 0 to take it from the prefix
-     * @param bits that the number may have, 1 to 64; with 64 the result's bits are unsigned
+     * @param radix 2 to 36, or 0 to infer it from the prefix
+     * @param bits the bit size, 1 to 64; with 64, the result must be treated as unsigned
      */
     public static long parseUint(String text, int radix, int bits) {
         BigInteger number = parseDigits("ParseUint", text, text, radix);
@@ -104,21 +104,24 @@ public final class GoFormat {
         return "xXbBoO".indexOf(text.charAt(1)) >= 0 ? 2 : 1;
     }
 
-    /** Whether each underscore stands alone between digits, or between a prefix and a digit. */
+    /** Returns whether each underscore separates two digits, or a prefix and a digit. */
     private static boolean hasValidUnderscores(String digits, boolean prefixed) {
         return !digits.contains("__")
                 && !digits.endsWith("_")
                 && (prefixed || !digits.startsWith("_"));
     }
 
-    /** {@code time.ParseDuration}: {@code 1h30m}, {@code 1.5s}, {@code -100ms}, {@code 0}. */
+    /**
+     * Parses a duration like {@code time.ParseDuration}: {@code 1h30m}, {@code 1.5s}, {@code
+     * -100ms}, {@code 0}.
+     */
     public static Duration parseDuration(String text) {
         String invalid = "time: invalid duration " + quote(text);
         boolean negative = text.startsWith("-");
         String rest = negative || text.startsWith("+") ? text.substring(1) : text;
         if (rest.equals("0")) return Duration.ZERO;
         if (rest.isEmpty()) throw new InvalidValueException(invalid);
-        // Not BigDecimal, whose initialization would cost each run of etcdctl some 15 ms.
+        // Avoids BigDecimal, whose class initialization would add about 15 ms to each etcdctl run.
         BigInteger nanos = BigInteger.ZERO;
         Matcher part = DURATION_PART.matcher(rest);
         for (int position = 0; position < rest.length(); position = part.end()) {
@@ -157,7 +160,10 @@ public final class GoFormat {
                 });
     }
 
-    /** A duration as Go prints it: {@code 1m0s}, {@code 100ms}, {@code 1.5s}, {@code 0s}. */
+    /**
+     * Formats a duration like Go's {@code Duration.String}: {@code 1m0s}, {@code 100ms}, {@code
+     * 1.5s}, {@code 0s}.
+     */
     public static String formatDuration(Duration duration) {
         if (duration.isZero()) return "0s";
         String sign = duration.isNegative() ? "-" : "";
@@ -175,19 +181,19 @@ public final class GoFormat {
     private static String formatDecimal(long value, int scale) {
         long divisor = Math.powExact(10L, scale);
         if (value % divisor == 0) return Long.toString(value / divisor);
-        // The leading 1 keeps the zeros that follow the point.
+        // The leading 1 preserves the zeros after the decimal point.
         long fraction = divisor + value % divisor;
         while (fraction % 10 == 0) fraction /= 10;
         return value / divisor + "." + Long.toString(fraction).substring(1);
     }
 
-    /** {@code %016x}. */
+    /** Formats a number like {@code %016x}. */
     public static String hex16(long value) {
         String digits = Long.toHexString(value);
         return "0".repeat(16 - digits.length()) + digits;
     }
 
-    /** {@code %q}: in double quotes, what cannot be printed as an escape. */
+    /** Formats a string like {@code %q}: in double quotes, with unprintable characters escaped. */
     public static String quote(String bytes) {
         StringBuilder out = new StringBuilder(bytes.length() + 2).append('"');
         int position = 0;
@@ -242,7 +248,10 @@ public final class GoFormat {
         }
     }
 
-    /** Letters, marks, numbers, punctuation and symbols; of the spaces only the ASCII one. */
+    /**
+     * Like Go's {@code unicode.IsPrint}: letters, marks, numbers, punctuation, symbols and the
+     * ASCII space.
+     */
     private static boolean isPrint(int rune) {
         return switch (Character.getType(rune)) {
             case Character.CONTROL,
@@ -259,9 +268,9 @@ public final class GoFormat {
     }
 
     /**
-     * {@code strconv.Unquote} of a text in double quotes or backquotes.
+     * Parses a double-quoted or backquoted string like {@code strconv.Unquote}.
      *
-     * @throws InvalidValueException where it is no such text
+     * @throws InvalidValueException if the string is not a valid literal
      */
     public static String unquote(String text) {
         int end = text.length() - 1;

@@ -26,7 +26,8 @@ public record GoUrl(
         String path,
         String suffix,
         String base) {
-    // What each component may contain unescaped, besides the unreserved characters of RFC 3986.
+    // The characters that each component may contain unescaped, in addition to the unreserved
+    // characters of RFC 3986.
     private static final String HOST_CHARS = "!$&'()*+,;=:[]<>\"";
     private static final String USERINFO_ACCEPTED_CHARS = "!$&'()*+,;=:@%";
     private static final String USERINFO_UNESCAPED_CHARS = "$&+,;=";
@@ -180,7 +181,8 @@ public record GoUrl(
     }
 
     /**
-     * A host name may escape only non-ASCII bytes; a zone only what needs no escape, or a space.
+     * Decodes a host name or a zone. A host name may escape only non-ASCII bytes; a zone may escape
+     * only a space and characters that need no escaping.
      */
     private static String decodeHost(String raw, boolean zone) {
         for (int i = 0; i < raw.length(); i++) {

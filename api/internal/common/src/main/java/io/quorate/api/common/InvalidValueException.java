@@ -1,12 +1,15 @@
 package io.quorate.api.common;
 
-/** A text that is not a value of its type. The message is for its author, and mostly Go's. */
+/**
+ * Thrown if a string cannot be parsed as a value of the expected type. The message is intended for
+ * users, and usually matches Go's.
+ */
 public final class InvalidValueException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final boolean outOfRange;
 
-    /** Says what is wrong with the text. */
+    /** Creates an exception with a message that describes the problem. */
     public InvalidValueException(String message) {
         this(message, false);
     }
@@ -16,7 +19,7 @@ public final class InvalidValueException extends RuntimeException {
         this.outOfRange = outOfRange;
     }
 
-    /** Whether it is a number, but too large or too small. */
+    /** Returns whether the string is a well-formed number that is out of range. */
     public boolean isOutOfRange() {
         return outOfRange;
     }

@@ -13,24 +13,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads a JSON text (RFC 8259) from its start to its end, a name or value at a time. Its caller
- * knows what may come:
+ * A pull parser for JSON (RFC 8259). The caller drives it according to the expected structure:
  *
  * <pre>
  * for (boolean more = json.beginObject(); more; more = json.moreFields()) {
  *     switch (json.name()) {
- *         case "id" -&gt; id = json.word();
+ *         case "id" -&gt; id = json.literal();
  *         default -&gt; json.skip();
  *     }
  * }
  * json.end();
  * </pre>
  *
- * For a text of any shape there is {@link #parse}. All methods throw an {@link
- * IllegalArgumentException} when something else comes. Not thread-safe.
+ * Use {@link #parse} for documents of unknown structure. All methods throw {@link
+ * IllegalArgumentException} on unexpected input. Not thread-safe.
  */
 public final class JsonReader {
-    /** So that a hostile text does not use up the stack. */
+    /** Prevents malicious input from overflowing the stack. */
     private static final int MAX_DEPTH = 50;
 
     /**
@@ -64,8 +63,9 @@ public final class JsonReader {
     }
 
     /**
-     * A whole text: objects as maps in their order, of equal names the last one; arrays as lists;
-     * numbers as doubles; texts, truth values and null as themselves.
+     * Parses a complete document. Objects become insertion-ordered maps, in which the last
+     * duplicate name wins. Arrays become lists, numbers become doubles, and strings, booleans and
+     * null map to their Java counterparts.
      */
     public static Object parse(String input) {
         JsonReader json = new JsonReader(input);
@@ -105,16 +105,16 @@ public final class JsonReader {
         };
     }
 
-    /** What a value is. */
+    /** The type of a value. */
     public enum Kind {
         OBJECT,
         ARRAY,
         STRING,
-        /** A number, true, false or null. */
+        /** A number, {@code true}, {@code false} or {@code null}. */
         LITERAL
     }
 
-    /** What comes next, which is a value. */
+    /** Returns the type of the next value without consuming it. */
     public Kind kind() {
         return switch (peek()) {
             case START_OBJECT -> Kind.OBJECT;
@@ -124,43 +124,43 @@ public final class JsonReader {
         };
     }
 
-    /** Goes into an object; whether it has a field. */
+    /** Enters an object, and returns whether it has a field. */
     public boolean beginObject() {
         return begin(JsonToken.START_OBJECT, JsonToken.END_OBJECT);
     }
 
-    /** After the value of a field: whether there is another one. */
+    /** Returns whether another field follows the value just read. */
     public boolean moreFields() {
         return more(JsonToken.END_OBJECT);
     }
 
-    /** The name of a field. */
+    /** Reads a field name. */
     public String name() {
         return consume(peek() == JsonToken.PROPERTY_NAME, "a property name");
     }
 
-    /** Goes into an array; whether it has an element. */
+    /** Enters an array, and returns whether it has an element. */
     public boolean beginArray() {
         return begin(JsonToken.START_ARRAY, JsonToken.END_ARRAY);
     }
 
-    /** After an element: whether there is another one. */
+    /** Returns whether another element follows the one just read. */
     public boolean moreElements() {
         return more(JsonToken.END_ARRAY);
     }
 
-    /** A text, without its quotes and escapes. */
+    /** Reads a string and decodes its escapes. */
     public String string() {
         return consume(peek() == JsonToken.VALUE_STRING, "a string");
     }
 
-    /** A number, true, false or null, as it stands there. */
+    /** Reads a number, {@code true}, {@code false} or {@code null}, and returns it verbatim. */
     public String literal() {
         return consume(
                 kind() == Kind.LITERAL && peek().isScalarValue(), "a number, boolean or null");
     }
 
-    /** Passes over a value. */
+    /** Skips the next value. */
     public void skip() {
         skip(0);
     }
@@ -182,7 +182,7 @@ public final class JsonReader {
         }
     }
 
-    /** Nothing may come any more. */
+    /** Verifies that only whitespace remains. */
     public void end() {
         if (peeked || nextToken() != null) throw unlike("the end");
         parser.close();

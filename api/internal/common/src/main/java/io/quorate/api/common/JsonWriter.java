@@ -16,7 +16,7 @@ import tools.jackson.core.util.Separators;
 import java.io.StringWriter;
 
 /**
- * Writes JSON text. Its caller sees to names and values coming in turn; commas are its business.
+ * Writes JSON. The caller must alternate names and values correctly; the writer inserts the commas.
  * Not thread-safe.
  */
 public final class JsonWriter {
@@ -57,22 +57,25 @@ public final class JsonWriter {
         this.generator = factory.createGenerator(context, out);
     }
 
-    /** Escapes what Go's encoding/json escapes: also {@code < > &} and U+2028, U+2029. */
+    /**
+     * Returns a writer that escapes like Go's {@code encoding/json}, including {@code < > &},
+     * U+2028 and U+2029.
+     */
     public static JsonWriter goCompatible() {
         return new JsonWriter(GO, ObjectWriteContext.empty());
     }
 
-    /** Escapes what JSON demands. */
+    /** Returns a writer that escapes only what JSON requires. */
     public static JsonWriter plain() {
         return new JsonWriter(NEVER_ESCAPED, ObjectWriteContext.empty());
     }
 
-    /** The same for people: with a space behind each comma and colon. */
+    /** Like {@link #plain}, with a space after each comma and colon for readability. */
     public static JsonWriter spaced() {
         return new JsonWriter(NEVER_ESCAPED, SPACED);
     }
 
-    /** One text in quotes, with the escapes of {@link #goCompatible}. */
+    /** Returns a JSON string literal, escaped as by {@link #goCompatible}. */
     public static String quote(String text) {
         return goCompatible().value(text).toString();
     }
@@ -97,7 +100,7 @@ public final class JsonWriter {
         return this;
     }
 
-    /** The name of the next value. */
+    /** Writes the name of the next field. */
     public JsonWriter name(String name) {
         generator.writeName(name);
         return this;
@@ -113,13 +116,13 @@ public final class JsonWriter {
         return this;
     }
 
-    /** The number as an unsigned one. */
+    /** Writes an unsigned 64-bit number. */
     public JsonWriter unsigned(long number) {
         generator.writeNumber(Long.toUnsignedString(number));
         return this;
     }
 
-    /** As JSON has it: a number that is none, such as infinity, becomes a text. */
+    /** Writes a number. NaN and infinities, which JSON cannot represent, are written as strings. */
     public JsonWriter value(double number) {
         generator.writeNumber(number);
         return this;
@@ -130,7 +133,7 @@ public final class JsonWriter {
         return this;
     }
 
-    /** Standard base64 with padding, in quotes. */
+    /** Writes bytes as a string in standard base64 with padding. */
     public JsonWriter value(byte[] bytes) {
         generator.writeBinary(bytes);
         return this;

@@ -4,16 +4,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The fields of a structured log line. The convention of this project: {@code logger.log(level,
- * "message", fields)}, where the message is plain text without placeholders and the only parameter
- * is a map; a handler that writes JSON prints the map's entries as keys beside the message, another
- * may print the message alone.
+ * Builds the fields of a structured log record. By convention, code calls {@code logger.log(level,
+ * "message", fields)} with a constant message and a map as the only parameter. A JSON log handler
+ * writes the entries as additional keys; other handlers may write only the message.
  */
 public final class LogFields {
     private LogFields() {}
 
     /**
-     * @param namesAndValues name, value, name, value …; values are strings, numbers, booleans or
+     * Returns an insertion-ordered map.
+     *
+     * @param namesAndValues alternating names and values; values are strings, numbers, booleans, or
      *     lists of these
      */
     public static Map<String, Object> of(Object... namesAndValues) {

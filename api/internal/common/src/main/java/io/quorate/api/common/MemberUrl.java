@@ -131,12 +131,12 @@ public final class MemberUrl {
         return text;
     }
 
-    /** Whether connections use TLS. */
+    /** Returns whether connections use TLS. */
     public boolean isSecure() {
         return scheme.equals("https") || scheme.equals("unixs");
     }
 
-    /** Whether this is the URL of a Unix domain socket. */
+    /** Returns whether this is the URL of a Unix domain socket. */
     public boolean isUnixSocket() {
         return scheme.startsWith("unix");
     }

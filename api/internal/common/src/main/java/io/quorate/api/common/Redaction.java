@@ -4,7 +4,7 @@ import java.util.regex.Pattern;
 
 /** Removes secrets from text that is about to be logged or served. Thread-safe. */
 public final class Redaction {
-    /** What stands in for a secret. */
+    /** The replacement for a secret. */
     public static final String MASK = "***";
 
     /**

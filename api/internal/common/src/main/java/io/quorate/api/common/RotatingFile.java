@@ -31,11 +31,11 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A log file that is put aside when it has reached its size, and a new one begun (FL-86, FL-87).
- * Old ones lie beside it as {@code NAME-2026-01-31T23-59-59.999.EXT}, perhaps with {@code .gz}, as
- * etcd names them; those that are too many or too old are deleted whenever a file is put aside.
+ * A log file with size-based rotation. Backups are kept in the same directory as {@code
+ * NAME-2026-01-31T23-59-59.999.EXT}, optionally with {@code .gz}, as in etcd. Excess and expired
+ * backups are deleted after each rotation.
  *
- * <p>Not thread-safe; the tidying is left to an executor.
+ * <p>Not thread-safe. Cleanup runs on an executor.
  */
 public final class RotatingFile extends OutputStream {
     private static final DateTimeFormatter TIMESTAMP_FORMAT =
@@ -50,11 +50,13 @@ public final class RotatingFile extends OutputStream {
     private long size;
 
     /**
-     * @param maxSizeBytes what a file may have; a line is never split
-     * @param maxAgeDays of old files; 0 for any
-     * @param maxBackups old files to keep; 0 for any number
-     * @param localTime whether their names have the local time instead of UTC
-     * @param compress whether they are compressed
+     * The rotation settings.
+     *
+     * @param maxSizeBytes the maximum file size; a line is never split
+     * @param maxAgeDays the maximum age of backups; 0 for no limit
+     * @param maxBackups the maximum number of backups; 0 for no limit
+     * @param localTime whether backup names use local time instead of UTC
+     * @param compress whether backups are compressed with gzip
      */
     public record RotationConfig(
             long maxSizeBytes,
@@ -65,9 +67,9 @@ public final class RotatingFile extends OutputStream {
         private static final int DEFAULT_MEGABYTES = 100;
 
         /**
-         * Reads etcd's JSON; keys that are unknown are passed over.
+         * Parses etcd's JSON configuration, ignoring unknown keys.
          *
-         * @throws IllegalArgumentException in etcd's words
+         * @throws IllegalArgumentException with etcd's message, if the configuration is invalid
          */
         public static RotationConfig parse(String json) {
             Object parsed;
@@ -94,7 +96,7 @@ public final class RotatingFile extends OutputStream {
                 case null -> 0;
                 case Double number when number >= 0 && number == number.intValue() ->
                         number.intValue();
-                default -> throw invalid(name, "a whole number that is not negative");
+                default -> throw invalid(name, "a non-negative integer");
             };
         }
 
@@ -120,10 +122,10 @@ public final class RotatingFile extends OutputStream {
     }
 
     /**
-     * Opens the file, which may be there already; lines are appended.
+     * Opens the file for appending, creating it if necessary.
      *
-     * @param cleanupExecutor runs what deletes and compresses old files, in a thread of its own
-     * @throws IOException when the file cannot be written, or its folder cannot be made
+     * @param cleanupExecutor deletes and compresses backups in the background
+     * @throws IOException if the file cannot be written or its directory cannot be created
      */
     public RotatingFile(
             Path file, RotationConfig config, InstantSource clock, Executor cleanupExecutor)
@@ -142,7 +144,7 @@ public final class RotatingFile extends OutputStream {
         size = Files.size(file);
     }
 
-    /** A new file is for its owner alone, as it names users and keys. */
+    /** Creates new files readable only by their owner, because logs contain user names and keys. */
     private static OutputStream appendTo(Path path) throws IOException {
         if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)
                 && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
@@ -166,10 +168,13 @@ public final class RotatingFile extends OutputStream {
         size += length;
     }
 
-    /** A file that cannot be put aside is written on: lines count more than sizes. */
+    /**
+     * Rotates the file. If it cannot be renamed, writing continues, because keeping log lines
+     * matters more than the size limit.
+     */
     private void rotate() throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            // A pipe or a device, such as /dev/stdout, stays where it is.
+            // A pipe or a device, such as /dev/stdout, is never rotated.
             size = 0;
             return;
         }
@@ -177,7 +182,7 @@ public final class RotatingFile extends OutputStream {
         try {
             Files.move(file, nextBackupPath());
         } catch (IOException e) {
-            // As said above; the next line tries again.
+            // The next write retries.
         }
         open();
         cleanupExecutor.execute(this::cleanUp);
@@ -200,14 +205,14 @@ public final class RotatingFile extends OutputStream {
         return name.substring(0, name.length() - suffix().length()) + "-";
     }
 
-    /** From the last dot of the name on. */
+    /** Returns the file extension, including the dot. */
     private String suffix() {
         String name = file.getFileName().toString();
         int dot = name.lastIndexOf('.');
         return dot < 0 ? "" : name.substring(dot);
     }
 
-    /** An old file; compressed ones may lie beside what they were made of. */
+    /** A backup file. A compressed backup may coexist with its uncompressed source. */
     private record Backup(Path path, LocalDateTime timestamp, boolean compressed) {}
 
     private synchronized void cleanUp() {
@@ -228,12 +233,12 @@ public final class RotatingFile extends OutputStream {
                 }
             }
         } catch (IOException e) {
-            // Old files are left as they are; the next rotation tries again. The log itself, which
-            // is written meanwhile, is no place to tell it.
+            // The next rotation retries. The failure cannot be logged, because the log is being
+            // written concurrently.
         }
     }
 
-    /** Newest first. */
+    /** Returns the backups, newest first. */
     private List<Backup> listBackups() throws IOException {
         List<Backup> backups = new ArrayList<>();
         try (Stream<Path> files = Files.list(file.getParent())) {

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/** The expected texts are what Go prints. */
+/** The expected strings were recorded from Go. */
 final class GoFormatTest {
     @Test
     void quoteEscapesUnprintableCharacters() {
@@ -24,12 +24,12 @@ final class GoFormatTest {
         assertEquals(
                 ByteStrings.encodeUtf8("\"é€😀\""), GoFormat.quote(ByteStrings.encodeUtf8("é€😀")));
         assertEquals("\"\\U000e0001\"", GoFormat.quote(ByteStrings.encodeUtf8("\udb40\udc01")));
-        // Overlong forms and surrogates are no characters.
+        // Overlong encodings and surrogates are invalid UTF-8.
         assertEquals(
                 "\"\\xc0\\x80\\xed\\xa0\\x80\"", GoFormat.quote("\u00c0\u0080\u00ed\u00a0\u0080"));
     }
 
-    /** Replay with -Dseed=N. */
+    /** Replay with {@code -Dseed=N}. */
     @Test
     void quoteAndUnquoteRoundTripArbitraryBytes() {
         long seed = Long.getLong("seed", System.nanoTime());

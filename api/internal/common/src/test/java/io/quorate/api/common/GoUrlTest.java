@@ -116,7 +116,7 @@ final class GoUrlTest {
         }
     }
 
-    /** Go also says what is wrong with an IP address. */
+    /** Removes the detail that Go adds to errors about IP addresses. */
     private static String withoutDetail(String description) {
         return description.replaceFirst("(invalid host: ParseAddr).*", "$1");
     }

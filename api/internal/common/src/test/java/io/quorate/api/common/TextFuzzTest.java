@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** Fuzz targets for the JSON reader, URLs and Go's text forms. */
+/** Fuzz targets for the JSON reader, URLs and Go's value formats. */
 class TextFuzzTest {
     @FuzzTarget(rejects = IllegalArgumentException.class)
     void json(byte[] input) {

@@ -2,7 +2,7 @@ package io.quorate.api.dns;
 
 import java.io.IOException;
 
-/** Why DNS has no answer, in the words of Go's resolver. */
+/** Thrown if a DNS lookup fails. The messages match those of Go's resolver. */
 public final class DnsException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +13,7 @@ public final class DnsException extends IOException {
         this.temporary = temporary;
     }
 
-    /** Two questions, and neither has an answer. */
+    /** Combines the failures of two lookups. The result is temporary if either of them is. */
     public static DnsException combine(DnsException first, DnsException second) {
         return new DnsException(
                 "dns lookup errors: " + first.getMessage() + " and " + second.getMessage(),
@@ -21,7 +21,8 @@ public final class DnsException extends IOException {
     }
 
     /**
-     * Whether no name server could be asked, so that the same question may have an answer later.
+     * Returns whether the failure is temporary, for example because no name server responded, so
+     * that a retry may succeed.
      */
     public boolean isTemporary() {
         return temporary;

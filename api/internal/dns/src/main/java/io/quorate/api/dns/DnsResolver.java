@@ -14,13 +14,14 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.InitialDirContext;
 
 /**
- * Asks DNS. Each question is a new one: nothing is remembered here. Blocks for up to a quarter of a
- * minute for a name server that does not answer. Any thread.
+ * Performs DNS lookups, without caching. A lookup blocks for up to 15 seconds if the name server
+ * does not respond. Thread-safe.
  */
 public final class DnsResolver {
     /**
-     * What the machine uses: its name servers for services, and for addresses its files too. The
-     * system property {@code java.naming.provider.url} names another server for services.
+     * The system resolver. It uses the configured name servers for SRV records, and also the hosts
+     * file for addresses. The system property {@code java.naming.provider.url} overrides the name
+     * server for SRV records.
      */
     public static final DnsResolver SYSTEM = new DnsResolver("");
 
@@ -30,19 +31,22 @@ public final class DnsResolver {
         this.server = server;
     }
 
-    /** One name server alone, such as {@code dns://127.0.0.1:8600}. */
+    /**
+     * Returns a resolver that queries only the given name server, such as {@code
+     * dns://127.0.0.1:8600}.
+     */
     public static DnsResolver forServer(String server) {
         return new DnsResolver(server);
     }
 
     /**
-     * All places where a service of a cluster runs, those with TLS first; what DNS tells of one
-     * kind is enough.
+     * Looks up both the TLS and the plaintext SRV records of a service. It is sufficient that one
+     * of the two lookups succeeds.
      *
      * @param service {@code etcd-server} or {@code etcd-client}
-     * @param name of one cluster among several of the domain; may be empty
-     * @return at least one
-     * @throws DnsException when there is none of either kind
+     * @param name the suffix that distinguishes several clusters in one domain; may be empty
+     * @return at least one record, TLS records first
+     * @throws DnsException if both lookups fail
      */
     public List<SrvRecord> lookupServices(String service, String name, String domain)
             throws DnsException {
@@ -60,11 +64,11 @@ public final class DnsResolver {
     }
 
     /**
-     * The places of one kind: what stands under {@code _SERVICE-ssl-NAME._tcp.DOMAIN}, or without
-     * {@code -ssl} (DN-01 to DN-03).
+     * Looks up the SRV records of {@code _SERVICE-ssl-NAME._tcp.DOMAIN}, or without {@code -ssl} if
+     * {@code secure} is false.
      *
-     * @return at least one, the lowest priority first
-     * @throws DnsException when there is none
+     * @return at least one record, in ascending order of priority value
+     * @throws DnsException if there is none
      */
     public List<SrvRecord> lookupServices(
             boolean secure, String service, String name, String domain) throws DnsException {
@@ -77,10 +81,11 @@ public final class DnsResolver {
     }
 
     /**
-     * All addresses of a host, in the order of the answer.
+     * Looks up all addresses of a host.
      *
-     * @return at least one
-     * @throws DnsException when there is none yet: hosts come later than the records that name them
+     * @return at least one address, in the order of the DNS response
+     * @throws DnsException if there is none. The failure is temporary, because address records
+     *     often appear later than the SRV records that refer to them
      */
     public List<InetAddress> lookupAddresses(String host) throws DnsException {
         boolean literal = host.indexOf(':') >= 0 || host.matches("[0-9.]+");

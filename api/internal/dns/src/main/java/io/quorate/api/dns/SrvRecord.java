@@ -3,16 +3,16 @@ package io.quorate.api.dns;
 import java.util.Comparator;
 
 /**
- * Where a service runs, as an SRV record tells it (RFC 2782).
+ * A DNS SRV record (RFC 2782).
  *
- * @param secure whether it is to be called with TLS
- * @param priority 0 to 65535; the lowest comes first
- * @param weight 0 to 65535; how much a place shall get among those of its priority
- * @param host as DNS has it, with the dot at its end
+ * @param secure whether the service uses TLS
+ * @param priority 0 to 65535; lower values are preferred
+ * @param weight 0 to 65535; the relative share of load among records of equal priority
+ * @param host the target as returned by DNS, with its trailing dot
  * @param port 0 to 65535
  */
 public record SrvRecord(boolean secure, int priority, int weight, String host, int port) {
-    /** The lowest priority comes first, of equal ones the greatest weight. */
+    /** Orders by ascending priority value, then by descending weight. */
     static final Comparator<SrvRecord> ORDER =
             Comparator.comparingInt(SrvRecord::priority)
                     .thenComparing(SrvRecord::weight, Comparator.reverseOrder())
@@ -20,9 +20,9 @@ public record SrvRecord(boolean secure, int priority, int weight, String host, i
                     .thenComparing(SrvRecord::port);
 
     /**
-     * From {@code priority weight port host.}.
+     * Parses {@code priority weight port host.}.
      *
-     * @throws DnsException if the record has another form
+     * @throws DnsException if the record is malformed
      */
     static SrvRecord parse(boolean secure, String record) throws DnsException {
         String[] fields = record.split(" ");
@@ -37,12 +37,12 @@ public record SrvRecord(boolean secure, int priority, int weight, String host, i
                 Integer.parseInt(fields[2]));
     }
 
-    /** The host without the dot at its end, as URLs and certificates have it. */
+    /** Returns the target without its trailing dot, as it appears in URLs and certificates. */
     public String hostName() {
         return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     }
 
-    /** {@code https} or {@code http}. */
+    /** Returns {@code https} or {@code http}. */
     public String scheme() {
         return secure ? "https" : "http";
     }

@@ -6,17 +6,18 @@ import java.security.cert.Certificate;
 import java.util.List;
 
 /**
- * What a handler can learn of its client beside {@code io.grpc.Grpc.TRANSPORT_ATTR_REMOTE_ADDR}.
+ * Keys of connection attributes that handlers can read, in addition to {@code
+ * io.grpc.Grpc.TRANSPORT_ATTR_REMOTE_ADDR}.
  */
 public final class ConnectionAttributes {
     /**
-     * The client's certificate chain, its own first; absent without mutual TLS. In {@code
-     * ServerCall.getAttributes()} on our mount.
+     * The client's certificate chain, leaf first; absent without mutual TLS. Available from {@code
+     * ServerCall.getAttributes()} and {@link HttpRequest#attributes()}.
      */
     public static final Attributes.Key<List<Certificate>> CERTIFICATES =
             Attributes.Key.create("io.quorate.api.http.certificates");
 
-    /** Whether the connection is encrypted; absent where that is not known. */
+    /** Whether the connection uses TLS; absent if unknown. */
     public static final Attributes.Key<Boolean> ENCRYPTED =
             Attributes.Key.create("io.quorate.api.http.encrypted");
 

@@ -2,26 +2,29 @@ package io.quorate.api.http;
 
 import io.quorate.api.http.hpack.HeaderBlockBuilder;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Header fields of one answer or of many. They are encoded once for each version of HTTP that asks
- * for them. Immutable.
+ * An immutable list of response header fields. The encoding for each HTTP version is computed once,
+ * so an instance can be shared by many responses.
  */
 public final class HeaderFields {
     private final String[] fields;
 
-    // Null until they are needed; threads that race make equal ones.
-    private volatile byte[] http1;
-    private volatile byte[] http2;
+    // Initialized lazily. The race is benign, because all threads compute equal values.
+    private volatile byte @Nullable [] http1;
+    private volatile byte @Nullable [] http2;
 
     private HeaderFields(String[] fields) {
         this.fields = fields;
     }
 
     /**
-     * @param fields names and values in turn; what HTTP does not allow in a value becomes a blank
+     * Creates a list from alternating names and values. Control characters in values are replaced
+     * with spaces.
      */
     public static HeaderFields of(String... fields) {
         String[] sanitized = fields.clone();
@@ -40,7 +43,10 @@ public final class HeaderFields {
         return sanitized;
     }
 
-    /** As lines of HTTP/1.1, each with its end; not to be changed. */
+    /**
+     * Returns the fields as HTTP/1.1 header lines, each terminated by CRLF. Callers must not modify
+     * the array.
+     */
     public byte[] encodeHttp1() {
         if (http1 == null) {
             StringBuilder lines = new StringBuilder(192);
@@ -52,7 +58,10 @@ public final class HeaderFields {
         return http1;
     }
 
-    /** As a header block that needs no table. */
+    /**
+     * Returns the fields as an HPACK block that does not use the dynamic table. Callers must not
+     * modify the array.
+     */
     public byte[] encodeHttp2() {
         if (http2 == null) {
             HeaderBlockBuilder block = new HeaderBlockBuilder();

@@ -1,8 +1,10 @@
 package io.quorate.api.http;
 
-/** Serves HTTP requests that are not gRPC, on connections of any version of HTTP. Thread-safe. */
+/**
+ * Handles HTTP requests other than gRPC, on any HTTP version. Implementations must be thread-safe.
+ */
 public interface HttpHandler {
-    /** Serves nothing. */
+    /** A handler that accepts no requests. */
     HttpHandler NONE =
             new HttpHandler() {
                 @Override
@@ -12,22 +14,22 @@ public interface HttpHandler {
 
                 @Override
                 public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
-                    throw new IllegalArgumentException("not served: " + request.path());
+                    throw new IllegalArgumentException("no handler for " + request.path());
                 }
             };
 
-    /** Whether such a request is served here. */
+    /** Returns whether this handler accepts the request. */
     boolean canHandle(HttpRequest request);
 
     /**
-     * A request has begun that is served: its head is there.
+     * Starts handling an accepted request whose head has arrived.
      *
-     * @param response where the answer goes, at any time from now on
-     * @return what takes the rest of the request
+     * @param response the writer for the response, which may be used at any time from now on
+     * @return the listener for the request body and later events
      */
     HttpRequestListener open(HttpRequest request, HttpResponseWriter response);
 
-    /** These, and others that serve what these do not. */
+    /** Returns a handler that tries this handler first, and then the given one. */
     default HttpHandler orElse(HttpHandler fallback) {
         HttpHandler first = this;
         return new HttpHandler() {

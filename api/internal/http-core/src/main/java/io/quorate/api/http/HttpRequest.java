@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
-/** The head of an HTTP request, of any version. Immutable. */
+/** The head of an HTTP request, independent of the HTTP version. Immutable. */
 public final class HttpRequest {
     private final String method;
     private final String path;
@@ -16,9 +16,12 @@ public final class HttpRequest {
     private final Attributes attributes;
 
     /**
-     * @param target what is asked for: the path, perhaps with a query behind it
-     * @param fields names in lower case, each followed by its value; not to be changed any more
-     * @param attributes of the connection, as gRPC's handlers see them
+     * Creates a request head.
+     *
+     * @param target the request target: a path with an optional query
+     * @param fields alternating lower-case header names and values; the caller must not modify the
+     *     list afterwards
+     * @param attributes the connection attributes, the same as for gRPC calls
      */
     public HttpRequest(String method, String target, List<String> fields, Attributes attributes) {
         int queryStart = target.indexOf('?');
@@ -29,25 +32,25 @@ public final class HttpRequest {
         this.attributes = attributes;
     }
 
-    /** In the client's spelling: methods have upper case. */
+    /** Returns the method exactly as sent. Methods are case-sensitive. */
     public String method() {
         return method;
     }
 
-    /** Without the query; what was escaped is so still. */
+    /** Returns the path without the query, not percent-decoded. */
     public String path() {
         return path;
     }
 
-    /** What stands behind the question mark; empty for nothing. */
+    /** Returns the query without the question mark, or an empty string if there is none. */
     public String query() {
         return query;
     }
 
     /**
-     * The first value of a header field; empty for none.
+     * Returns the first value of a header, or an empty string if it is absent.
      *
-     * @param name in lower case
+     * @param name the header name in lower case
      */
     public String header(String name) {
         for (int i = 0; i < fields.size(); i += 2) {
@@ -58,7 +61,7 @@ public final class HttpRequest {
         return "";
     }
 
-    /** Gives name and value of each header field, in their order. */
+    /** Passes the name and value of each header to the action, in the order received. */
     public void forEachHeader(BiConsumer<String, String> action) {
         for (int i = 0; i < fields.size(); i += 2) {
             action.accept(fields.get(i), fields.get(i + 1));
@@ -66,16 +69,17 @@ public final class HttpRequest {
     }
 
     /**
-     * How long the client waits for the answer, by {@code grpc-timeout}; empty for ever.
+     * Returns the value of {@code grpc-timeout} in nanoseconds, or empty if there is none.
      *
-     * @throws IllegalArgumentException when that is malformed
+     * @throws IllegalArgumentException if the header is malformed
      */
     public OptionalLong timeoutNanos() {
         return GrpcHeaders.parseTimeout(header("grpc-timeout"));
     }
 
     /**
-     * The connection's, with {@link ConnectionAttributes#CERTIFICATES} and the client's address.
+     * Returns the connection attributes, including the client's address and {@link
+     * ConnectionAttributes#CERTIFICATES}.
      */
     public Attributes attributes() {
         return attributes;

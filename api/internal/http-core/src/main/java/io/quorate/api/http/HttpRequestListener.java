@@ -1,36 +1,43 @@
 package io.quorate.api.http;
 
 /**
- * What a served HTTP request is told by its connection.
+ * Receives the body and the lifecycle events of one HTTP request.
  *
- * <p>{@link #onBody} and {@link #onRequestEnd} come one after another, on a thread that may wait:
- * the client is then held up, and nobody else. The other two come from any thread, at any time,
- * once the request was opened; they must be short.
+ * <p>{@link #onBody} and {@link #onRequestEnd} are called serially and may block, which applies
+ * backpressure to this client only. {@link #onWritable} and {@link #onCancel} may be called on any
+ * thread at any time after the request was opened, and must return quickly.
  */
 public interface HttpRequestListener {
-    /** The next bytes of the body, which are the caller's again when this returns. */
+    /** Handles the next chunk of the request body. The array is valid only during this call. */
     void onBody(byte[] bytes, int offset, int length);
 
-    /** The request is complete. It may be served and answered in here. */
+    /**
+     * Signals that the request is complete. The implementation may process it and respond on the
+     * calling thread.
+     */
     void onRequestEnd();
 
-    /** There is room for more of the answer, after {@link HttpResponseWriter#isReady} was false. */
+    /**
+     * Signals that more of the response can be written, after {@link HttpResponseWriter#isReady}
+     * returned false.
+     */
     void onWritable();
 
-    /** The client has gone, or does not want the answer any more. */
+    /** Signals that the client has disconnected or cancelled the request. */
     void onCancel();
 
     /**
-     * A request whose answer is known before its body, which is passed over: clients read when they
-     * have sent all.
+     * Returns a listener that discards the request body and then responds. It waits for the end of
+     * the body because many clients do not read the response before they have sent the entire
+     * request.
      *
-     * @param responder gives it
+     * @param responder sends the response
      */
     static HttpRequestListener discardingBody(Runnable responder) {
         return new HttpRequestListener() {
             @Override
             public void onBody(byte[] bytes, int offset, int length) {
-                // Nobody wants it.
+                // Discarded.
             }
 
             @Override
@@ -40,12 +47,12 @@ public interface HttpRequestListener {
 
             @Override
             public void onWritable() {
-                // Such answers are short.
+                // These responses are too short to need flow control.
             }
 
             @Override
             public void onCancel() {
-                // Nobody works for it.
+                // There is no work to cancel.
             }
         };
     }

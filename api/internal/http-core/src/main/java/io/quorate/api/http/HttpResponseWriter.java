@@ -1,38 +1,48 @@
 package io.quorate.api.http;
 
 /**
- * The answer to an HTTP request: one {@link #send}, or {@link #begin}, any number of {@link
- * #write}s, and {@link #end}. By any thread, one at a time. What is sent to a client that has gone
- * is dropped.
+ * Writes the response to an HTTP request. Either call {@link #send} once, or call {@link #begin},
+ * {@link #write} any number of times, and {@link #end}. Any thread may call the methods, but not
+ * concurrently. Output to a disconnected client is discarded.
  */
 public interface HttpResponseWriter {
-    /** Adds fields to the head, whatever that will be. Comes before the others. */
+    /**
+     * Adds header fields to the eventual response head. Must be called before {@link #send} or
+     * {@link #begin}.
+     */
     void addHeaders(HeaderFields fields);
 
-    /** Sends the whole answer. */
+    /** Sends a complete response. */
     void send(ResponseHead head, byte[] body);
 
-    /** Begins an answer that goes on; its head leaves with the first bytes, or with the end. */
+    /**
+     * Starts a streaming response. The head is sent with the first chunk of the body, or by {@link
+     * #end}.
+     */
     void begin(ResponseHead head);
 
-    /** Sends the head of an answer that has begun, whose first bytes may take long. */
+    /**
+     * Sends the head of a streaming response immediately. Use this if the first chunk may be
+     * delayed.
+     */
     default void flushHead() {
-        // It leaves with the first bytes.
+        // By default, the head is sent with the first chunk.
     }
 
     /**
-     * Sends more of the answer, at once. Blocks while much more waits than {@link #isReady} allows.
+     * Sends a chunk of the body immediately. Blocks while the queued output is far above the
+     * threshold of {@link #isReady}.
      *
-     * @param bytes not to be changed any more
+     * @param bytes the chunk, which the caller must not modify afterwards
      */
     void write(byte[] bytes);
 
-    /** The answer is complete. */
+    /** Completes a streaming response. */
     void end();
 
     /**
-     * Whether the client keeps up; a false is followed by one {@link
-     * HttpRequestListener#onWritable}.
+     * Returns whether the client is keeping up with the output. A result of false is followed by
+     * one call to {@link HttpRequestListener#onWritable}.
      */
     boolean isReady();
 }

@@ -1,14 +1,15 @@
 package io.quorate.api.http;
 
 /**
- * Status and header fields of an answer, without those that the connection adds: the date, and what
- * tells the length of the body.
+ * The status and header fields of a response, excluding the fields that the connection adds: {@code
+ * Date} and those that delimit the body.
  *
- * @param status 200 to 599; or 101 on HTTP/1, whose connection then speaks what the client asked
- *     for: bytes go both ways as they are until one side ends it
+ * @param status 200 to 599, or 101 on HTTP/1.1. After 101 the connection switches protocols, and
+ *     bytes pass through unframed in both directions until one side closes it
+ * @param fields the header fields
  */
 public record ResponseHead(int status, HeaderFields fields) {
-    /** What the status means, as Go's servers say it. */
+    /** Returns the reason phrase that Go's HTTP server uses for the status. */
     public String reasonPhrase() {
         return switch (status) {
             case 101 -> "Switching Protocols";

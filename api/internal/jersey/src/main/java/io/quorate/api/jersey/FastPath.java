@@ -3,16 +3,16 @@ package io.quorate.api.jersey;
 import io.quorate.api.http.HttpResponseWriter;
 
 /**
- * A way past Jersey for the most frequent requests. It must answer as the resources would, and do
- * the work of their filters, for none is called. Any thread, which may block.
+ * Handles the most frequent requests without Jersey. An implementation must produce the same
+ * responses as the resources, and must do the work of their filters, which are not invoked. It must
+ * be thread-safe and may block.
  */
 @FunctionalInterface
 public interface FastPath {
     /**
-     * Answers a request, or leaves it to the resources. What it throws is logged, and answered with
-     * 500.
+     * Handles a request or declines it. An exception is logged and results in status 500.
      *
-     * @return false when it has done nothing
+     * @return false if the request was not handled and must go to Jersey
      */
     boolean tryHandle(RawRequest request, HttpResponseWriter response);
 }

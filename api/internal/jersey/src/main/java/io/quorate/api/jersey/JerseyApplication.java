@@ -23,12 +23,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Jersey with some resources. Any thread. */
+/** A Jersey application built from {@link ResourceSet}. Thread-safe. */
 final class JerseyApplication {
-    /** Resources do not ask by which name the client knows the server. */
+    /** A placeholder, because resources do not use the server's external name. */
     private static final URI BASE = URI.create("http://server/");
 
-    /** What {@link URI} takes in paths and queries beside letters and digits. */
+    /**
+     * The characters other than letters and digits that {@link URI} accepts in paths and queries.
+     */
     private static final String URI_PUNCTUATION = "-_.~!$&'()*+,;=:@/?%";
 
     private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9a-fA-F]{2})");
@@ -52,7 +54,7 @@ final class JerseyApplication {
         return config.register(new DependencyBinder(resources.dependencies()))
                 .register(new StreamingBodyWriter())
                 .property(ServerProperties.LOCATION_HEADER_RELATIVE_URI_RESOLUTION_DISABLED, true)
-                // What would be looked for at the start.
+                // Disables unused features that Jersey would scan for at startup.
                 .property(ServerProperties.WADL_FEATURE_DISABLE, true)
                 .property(ServerProperties.BV_FEATURE_DISABLE, true)
                 .property(ServerProperties.FEATURE_AUTO_DISCOVERY_DISABLE, true)
@@ -61,7 +63,7 @@ final class JerseyApplication {
                 .property(ServerProperties.JSON_PROCESSING_FEATURE_DISABLE, true);
     }
 
-    /** Gives each part where its class is asked for. */
+    /** Binds each dependency to its concrete class. */
     private static final class DependencyBinder extends AbstractBinder {
         private final List<Object> dependencies;
 
@@ -82,9 +84,9 @@ final class JerseyApplication {
     }
 
     /**
-     * Answers a request.
+     * Handles a request.
      *
-     * @return what is left to write of an answer whose head is begun; empty when all is sent
+     * @return the body that remains to be streamed, or empty if the response is complete
      */
     Optional<StreamingBody> handle(RawRequest raw, HttpResponseWriter response) {
         try {
@@ -124,7 +126,7 @@ final class JerseyApplication {
         return writer.streamingBody();
     }
 
-    /** Clients send more than {@link URI} takes, such as braces. */
+    /** Percent-encodes characters that clients send but {@link URI} rejects, such as braces. */
     private static String escapeIllegalCharacters(String target) {
         StringBuilder escaped = null;
         for (int i = 0; i < target.length(); i++) {
@@ -138,7 +140,7 @@ final class JerseyApplication {
                 escaped = new StringBuilder(target).delete(i, target.length());
             }
             if (!allowed) {
-                // A char is a byte here: so connections read them.
+                // Each char is one byte, because connections decode the target as ISO 8859-1.
                 escaped.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
             } else if (escaped != null) {
                 escaped.append(c);
@@ -147,7 +149,7 @@ final class JerseyApplication {
         return escaped == null ? target : escaped.toString();
     }
 
-    /** Jersey insists on an object that tells the client's name and role. */
+    /** Jersey requires a security context. Resources authenticate requests themselves. */
     private enum AnonymousSecurityContext implements SecurityContext {
         INSTANCE;
 

@@ -5,22 +5,27 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.function.Supplier;
 
 /**
- * Resources on the connections of a listener. They cost nothing before the first request: only then
- * they are asked for, and Jersey's classes are loaded. Thread-safe.
+ * Serves Jakarta REST resources under a path prefix. The resources are obtained, and Jersey's
+ * classes are loaded, only when the first request arrives. Thread-safe.
  */
 public final class JerseyHandler implements HttpHandler {
     private final String pathPrefix;
     private final int maxBodyBytes;
     private final Supplier<ResourceSet> resources;
-    private volatile JerseyApplication loaded;
+    private volatile @Nullable JerseyApplication loaded;
 
     /**
-     * @param pathPrefix that all requests begin with, such as {@code /v2}
-     * @param maxBodyBytes of a longer body the resources see one byte more
-     * @param resources is called once, or again after it has failed
+     * Creates a handler.
+     *
+     * @param pathPrefix the prefix of all handled paths, such as {@code /v2}
+     * @param maxBodyBytes the body size limit. A longer body is truncated to the limit plus one
+     *     byte, so that resources can detect it
+     * @param resources called once, or again if initialization failed
      */
     public JerseyHandler(String pathPrefix, int maxBodyBytes, Supplier<ResourceSet> resources) {
         this.pathPrefix = pathPrefix;

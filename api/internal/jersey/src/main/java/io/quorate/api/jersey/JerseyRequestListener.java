@@ -4,21 +4,26 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 
-/** One request: it is answered in the thread that brings it, once it is complete. */
+/** Buffers one request and processes it on the thread that delivers its end. */
 final class JerseyRequestListener implements HttpRequestListener {
     private final Supplier<JerseyApplication> application;
     private final HttpRequest request;
     private final HttpResponseWriter response;
     private final int maxBodyBytes;
 
-    /** Null once it is complete: a connection keeps its last call, maybe for days. */
-    private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+    /**
+     * Set to null once the request is complete, because a connection may retain its last listener
+     * for days.
+     */
+    private @Nullable ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
-    /** Guarded by this: writes a late body. */
-    private Thread streamingThread;
+    /** The thread that writes a streaming body. Guarded by this. */
+    private @Nullable Thread streamingThread;
 
     private boolean cancelled;
 
@@ -48,7 +53,7 @@ final class JerseyRequestListener implements HttpRequestListener {
     private synchronized void startStreaming(StreamingBody streamingBody) {
         response.flushHead();
         streamingThread =
-                Thread.ofVirtual().name("late-body").unstarted(() -> write(streamingBody));
+                Thread.ofVirtual().name("streaming-body").unstarted(() -> write(streamingBody));
         if (cancelled) {
             streamingThread.interrupt();
         }
@@ -59,7 +64,7 @@ final class JerseyRequestListener implements HttpRequestListener {
         try (streamingBody) {
             streamingBody.write(response::write);
         } catch (InterruptedException e) {
-            // Nobody waits for the rest.
+            // The client has disconnected.
         } finally {
             response.end();
         }
@@ -67,7 +72,7 @@ final class JerseyRequestListener implements HttpRequestListener {
 
     @Override
     public void onWritable() {
-        // Whoever writes is held up by the connection.
+        // Not needed, because a slow client blocks the writing thread.
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.quorate.api.http.ResponseHead;
 
 import org.glassfish.jersey.server.ContainerResponse;
 import org.glassfish.jersey.server.spi.ContainerResponseWriter;
+import org.jspecify.annotations.Nullable;
 
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
@@ -17,24 +18,29 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Takes what Jersey answers to a request, and sends it at its end. For the request's thread. */
+/**
+ * Buffers Jersey's response to one request and sends it on commit. Confined to the request's
+ * thread.
+ */
 final class JerseyResponseWriter implements ContainerResponseWriter {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.jersey");
 
     private static final ResponseHead INTERNAL_ERROR =
             new ResponseHead(500, HeaderFields.of("Content-Type", "text/plain; charset=utf-8"));
     private static final byte[] INTERNAL_ERROR_BODY =
-            "the request could not be served; the log says more\n"
+            "internal server error; see the server log for details\n"
                     .getBytes(StandardCharsets.US_ASCII);
 
     private final HttpResponseWriter response;
     private final boolean headRequest;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(256);
     private ResponseHead head;
-    private StreamingBody streamingBody;
+    private @Nullable StreamingBody streamingBody;
 
     /**
-     * @param headRequest whether the client asks by HEAD, for the length of the body alone
+     * Creates a writer.
+     *
+     * @param headRequest whether the request method is HEAD, so that only the body's length is sent
      */
     JerseyResponseWriter(HttpResponseWriter response, boolean headRequest) {
         this.response = response;
@@ -50,8 +56,8 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
                 .forEach((name, values) ->
                         values.forEach(value -> {
                             fields.add(name);
-                            // With the blank that everybody else writes, and clients may compare
-                            // with.
+                            // Other servers write a space before the parameter, and clients may
+                            // compare the exact value.
                             fields.add(value.replace(";charset=", "; charset="));
                         }));
         head =
@@ -62,13 +68,13 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
             streamingBody = entity;
         }
         if (headRequest) {
-            // The connection tells its length and keeps it.
+            // A placeholder: the connection sends the body's length but not its content.
             body.writeBytes(new byte[(int) Math.max(0, length)]);
         }
         return body;
     }
 
-    /** Without this Jersey does not know the length. */
+    /** Enabled for HEAD, because Jersey does not know the length otherwise. */
     @Override
     public boolean enableResponseBuffering() {
         return headRequest;
@@ -79,7 +85,7 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
         sendInternalError(response, error);
     }
 
-    /** Tells the log why a request was not served, and the client only that it was not. */
+    /** Logs the cause and sends status 500 without details. */
     static void sendInternalError(HttpResponseWriter response, Throwable error) {
         LOG.log(
                 Level.WARNING,
@@ -91,12 +97,12 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
     @Override
     public boolean suspend(long time, TimeUnit unit, TimeoutHandler handler) {
         throw new IllegalStateException(
-                "a resource suspends its request; it may return a LateBody");
+                "suspending a request is not supported; return a StreamingBody instead");
     }
 
     @Override
     public void setSuspendTimeout(long time, TimeUnit unit) {
-        throw new IllegalStateException("no request is suspended");
+        throw new IllegalStateException("suspending a request is not supported");
     }
 
     @Override
@@ -108,7 +114,7 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
         }
     }
 
-    /** What is still to be written, after a {@link #commit}. */
+    /** Returns the body that remains to be streamed after {@link #commit}, if any. */
     Optional<StreamingBody> streamingBody() {
         return Optional.ofNullable(streamingBody);
     }

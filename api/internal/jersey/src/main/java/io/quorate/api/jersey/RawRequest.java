@@ -5,14 +5,16 @@ import io.quorate.api.http.HttpRequest;
 import jakarta.ws.rs.container.ContainerRequestContext;
 
 /**
- * A request as its client sent it, with a path and a query that need not be those of a URI.
+ * A request as the client sent it. Its path and query need not be valid in a URI.
  *
- * @param body not to be changed; one that is too long ends one byte behind the limit
+ * @param head the method, target and headers
+ * @param body the body, which must not be modified. An oversized body is truncated to the limit
+ *     plus one byte
  */
 public record RawRequest(HttpRequest head, byte[] body) {
     static final String PROPERTY = RawRequest.class.getName();
 
-    /** The request that a resource or a filter is called for. */
+    /** Returns the request that a resource or filter is processing. */
     public static RawRequest of(ContainerRequestContext context) {
         return (RawRequest) context.getProperty(PROPERTY);
     }

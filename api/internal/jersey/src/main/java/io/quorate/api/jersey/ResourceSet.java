@@ -3,12 +3,13 @@ package io.quorate.api.jersey;
 import java.util.List;
 
 /**
- * Resources of Jakarta REST, and what belongs to them.
+ * A set of Jakarta REST resources and their collaborators.
  *
- * @param classes with {@code @Path}; one is made for each request
- * @param providers filters, and mappers of exceptions
- * @param dependencies that the resources get where they ask for their classes with {@code @Inject}
- * @param fastPath is asked first
+ * @param classes the classes annotated with {@code @Path}, instantiated for each request
+ * @param providers filters and exception mappers
+ * @param dependencies objects that are injected with {@code @Inject}, matched by their concrete
+ *     class
+ * @param fastPath tried before Jersey
  */
 public record ResourceSet(
         List<Class<?>> classes,

@@ -3,20 +3,20 @@ package io.quorate.api.jersey;
 import java.util.function.Consumer;
 
 /**
- * The body of an answer that comes later, maybe much later: the entity of a response whose status
- * and headers go out at once. While it waits, only its thread and the connection are kept.
+ * A response entity that is written after the status and headers have been sent, possibly much
+ * later. While it waits, it retains only its thread and the connection.
  */
 public interface StreamingBody extends AutoCloseable {
     /**
-     * Writes the body, and returns at its end. Runs in a thread of its own, which is interrupted
-     * when the client goes.
+     * Writes the body, returning when it is complete. Runs on a dedicated thread, which is
+     * interrupted if the client disconnects.
      *
-     * @param out sends a piece at once; blocks while the client does not keep up
-     * @throws InterruptedException as soon as it is interrupted
+     * @param out sends a chunk immediately; blocks while the client applies backpressure
+     * @throws InterruptedException promptly after an interrupt
      */
     void write(Consumer<byte[]> out) throws InterruptedException;
 
-    /** Called at the end in any case, also when nothing could be written. */
+    /** Releases resources. Always called, even if nothing was written. */
     @Override
     void close();
 }

@@ -9,7 +9,8 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.Type;
 
 /**
- * Lets Jersey take a {@link StreamingBody} for written; it follows when Jersey has let go of it.
+ * A no-op entity writer that makes Jersey accept a {@link StreamingBody}. The body is written after
+ * Jersey has finished with the request.
  */
 final class StreamingBodyWriter implements MessageBodyWriter<StreamingBody> {
     @Override

@@ -41,14 +41,14 @@ class JerseyHandlerTest {
     private final EventSource events = new EventSource();
     private HttpListener listener;
 
-    /** What the resource is made with. */
+    /** The dependency that is injected into the resource. */
     static final class EventSource {
         final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
         final CountDownLatch interrupted = new CountDownLatch(1);
         final CountDownLatch closed = new CountDownLatch(1);
     }
 
-    /** Some things, and news about them. */
+    /** A resource with plain and streaming responses. */
     @Path("/things")
     public static final class ThingsResource {
         private final EventSource events;
@@ -125,7 +125,7 @@ class JerseyHandlerTest {
         listener.close();
     }
 
-    /** One connection, line by line. */
+    /** A line-oriented HTTP/1.1 client connection. */
     private final class RawConnection implements AutoCloseable {
         private final Socket socket;
         private final BufferedReader in;
@@ -148,7 +148,7 @@ class JerseyHandlerTest {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
         }
 
-        /** The status, and the header of that name. */
+        /** Reads a response head, and returns its status and the value of the given header. */
         String readStatusAndHeader(String name) throws IOException {
             String start = name.toLowerCase(Locale.ROOT) + ":";
             String status = in.readLine().split(" ")[1];

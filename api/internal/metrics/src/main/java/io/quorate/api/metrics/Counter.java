@@ -2,7 +2,7 @@ package io.quorate.api.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** A number that only grows. Any thread, cheap under contention. */
+/** A monotonically increasing counter. Thread-safe, with low overhead under contention. */
 public final class Counter {
     private final LongAdder value = new LongAdder();
 
@@ -13,7 +13,9 @@ public final class Counter {
     }
 
     /**
-     * @param amount not negative
+     * Adds to the counter.
+     *
+     * @param amount must not be negative
      */
     public void add(long amount) {
         value.add(amount);

@@ -2,14 +2,14 @@ package io.quorate.api.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** A number that goes up and down. Any thread. */
+/** A value that can increase and decrease. Thread-safe. */
 public final class Gauge {
     private final LongAdder changes = new LongAdder();
     private volatile double base;
 
     Gauge() {}
 
-    /** Replaces the value; a change by {@link #add} at the same time may be lost. */
+    /** Sets the value. A concurrent {@link #add} may be lost. */
     public void set(double value) {
         changes.reset();
         base = value;

@@ -3,7 +3,7 @@ package io.quorate.api.metrics;
 import java.util.concurrent.atomic.DoubleAdder;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts observations by size. Any thread, cheap under contention. */
+/** Counts observations in buckets. Thread-safe, with low overhead under contention. */
 public final class Histogram {
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -19,7 +19,9 @@ public final class Histogram {
         }
     }
 
-    /** {@code count} bounds, the first {@code start}, each {@code factor} times the one before. */
+    /**
+     * Returns {@code count} bucket bounds that begin at {@code start} and grow by {@code factor}.
+     */
     public static double[] exponential(double start, double factor, int count) {
         double[] bounds = new double[count];
         double bound = start;
@@ -39,7 +41,7 @@ public final class Histogram {
         sum.add(value);
     }
 
-    /** Observes a duration in the unit of etcd's metrics, seconds. */
+    /** Records a duration given in nanoseconds as seconds, the unit of etcd's metrics. */
     public void observeNanos(long nanos) {
         observe(nanos / NANOS_PER_SECOND);
     }

@@ -10,37 +10,43 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.DoubleSupplier;
 
 /**
- * All metrics of one member, and their Prometheus text. Our own, because the Prometheus client
- * library refuses some of etcd's names: gauges that end in {@code _total} and counters that do not.
+ * Holds the metrics of one member and writes them in the Prometheus text format. Thread-safe.
  *
- * <p>A metric is a family (name, help, type) with one series for each set of labels. Labels are
- * given as name, value, name, value …; asking again for the same series gives the same object, and
- * asking for a known name with another type is an {@link IllegalArgumentException}. Any thread.
+ * <p>The Prometheus client library is not used because it rejects some of etcd's metric names, such
+ * as counters that do not end in {@code _total}.
+ *
+ * <p>A metric family has a name, a help text, a type and one series per set of labels. Labels are
+ * passed as alternating names and values. Requesting the same series again returns the same object.
+ * Requesting a registered name with another type throws {@link IllegalArgumentException}.
  */
 public final class MetricRegistry {
     private final Map<String, Family> families = new ConcurrentSkipListMap<>();
 
+    /** Returns the counter with the given name and labels, registering it on first use. */
     public Counter counter(String name, String help, String... labels) {
         return series(name, help, Type.COUNTER, new Series.OfCounter(new Counter()), labels)
                 .counter();
     }
 
-    /** A counter that is kept elsewhere and read when the text is made. */
+    /** Registers a counter whose value is read from a supplier at each scrape. */
     public void counter(String name, String help, DoubleSupplier value, String... labels) {
         replace(name, help, Type.COUNTER, new Series.Supplied(value), labels);
     }
 
+    /** Returns the gauge with the given name and labels, registering it on first use. */
     public Gauge gauge(String name, String help, String... labels) {
         return series(name, help, Type.GAUGE, new Series.OfGauge(new Gauge()), labels).gauge();
     }
 
-    /** A gauge that is kept elsewhere and read when the text is made. */
+    /** Registers a gauge whose value is read from a supplier at each scrape. */
     public void gauge(String name, String help, DoubleSupplier value, String... labels) {
         replace(name, help, Type.GAUGE, new Series.Supplied(value), labels);
     }
 
     /**
-     * @param buckets upper bounds, ascending, without the infinite one
+     * Returns the histogram with the given name and labels, registering it on first use.
+     *
+     * @param buckets upper bounds in ascending order, without {@code +Inf}
      */
     public Histogram histogram(String name, String help, double[] buckets, String... labels) {
         return series(
@@ -52,14 +58,14 @@ public final class MetricRegistry {
                 .histogram();
     }
 
-    /** Writes all metrics in the Prometheus text format 0.0.4, families sorted by name. */
+    /** Writes all families, sorted by name, in the Prometheus text format 0.0.4. */
     public void writeText(Appendable out) throws IOException {
         for (Family family : families.values()) {
             PrometheusText.write(family, out);
         }
     }
 
-    /** Writes one family as {@link #writeText(Appendable)} does; nothing while there is none. */
+    /** Writes one family in the Prometheus text format, or nothing if it is not registered. */
     public void writeText(String name, Appendable out) throws IOException {
         Family family = families.get(name);
         if (family != null) PrometheusText.write(family, out);
@@ -88,7 +94,7 @@ public final class MetricRegistry {
     private static Labels key(String[] labels) {
         if (labels.length % 2 != 0) {
             throw new IllegalArgumentException(
-                    "labels are name, value, name, value …, not " + Arrays.toString(labels));
+                    "labels must be name-value pairs: " + Arrays.toString(labels));
         }
         Map<String, String> sorted = new TreeMap<>();
         for (int i = 0; i < labels.length; i += 2) {
@@ -102,17 +108,17 @@ public final class MetricRegistry {
         return new Labels(List.copyOf(pairs));
     }
 
-    /** What a family holds. */
+    /** The metric type of a family. */
     enum Type {
         COUNTER,
         GAUGE,
         HISTOGRAM
     }
 
-    /** All series of one name. */
+    /** All series that share a name. */
     record Family(String name, String help, Type type, Map<Labels, Series> series) {}
 
-    /** Names and values in turn, names ascending. */
+    /** Alternating label names and values, sorted by name. */
     record Labels(List<String> pairs) implements Comparable<Labels> {
         @Override
         public int compareTo(Labels other) {
@@ -127,7 +133,7 @@ public final class MetricRegistry {
         }
     }
 
-    /** One line of the text, or the lines of one histogram. */
+    /** One time series, or the bucket series of one histogram. */
     sealed interface Series {
         record OfCounter(Counter counter) implements Series {}
 

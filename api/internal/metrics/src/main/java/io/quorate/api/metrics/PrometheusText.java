@@ -4,13 +4,15 @@ import io.quorate.api.metrics.MetricRegistry.Family;
 import io.quorate.api.metrics.MetricRegistry.Labels;
 import io.quorate.api.metrics.MetricRegistry.Series;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The text format of Prometheus, version 0.0.4, with numbers as Go prints them. */
+/** Writes the Prometheus text format 0.0.4. Numbers are formatted as in Go. */
 final class PrometheusText {
     private PrometheusText() {}
 
@@ -49,7 +51,7 @@ final class PrometheusText {
     }
 
     private static void line(
-            Appendable out, String name, List<String> labels, String bucket, double value)
+            Appendable out, String name, List<String> labels, @Nullable String bucket, double value)
             throws IOException {
         out.append(name);
         if (!labels.isEmpty() || bucket != null) {
@@ -72,9 +74,7 @@ final class PrometheusText {
         out.append('"');
     }
 
-    /**
-     * The shortest decimal that reads back the same, with an exponent as Go's {@code %g} has it.
-     */
+    /** Returns the shortest decimal that round-trips, in the notation of Go's {@code %g}. */
     static String number(double value) {
         if (Double.isNaN(value)) {
             return "NaN";

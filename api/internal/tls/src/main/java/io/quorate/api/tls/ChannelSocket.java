@@ -17,12 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connected channel in blocking mode as a {@link Socket}. Sockets of the file system are channels
- * only, while TLS in Java wants a socket to be put on.
+ * Adapts a connected, blocking {@link SocketChannel} to a {@link Socket}. The JDK offers Unix
+ * domain sockets only as channels, but layers TLS only over sockets.
  *
- * <p>A read that times out closes the socket, since a channel has no other way to end it. Options
- * of TCP are taken and have no effect. One thread may read while another writes; any thread may
- * close.
+ * <p>A read timeout closes the socket, because a blocking channel read cannot be aborted otherwise.
+ * TCP options are accepted and ignored. One thread may read while another writes, and any thread
+ * may close.
  */
 public class ChannelSocket extends Socket {
     private final SocketChannel channel;
@@ -30,17 +30,15 @@ public class ChannelSocket extends Socket {
     private final OutputStream out = new ChannelOutputStream();
     private volatile int readTimeoutMillis;
 
-    /**
-     * @param channel connected; belongs to this socket from now on
-     */
+    /** Wraps a connected channel and takes ownership of it. */
     public ChannelSocket(SocketChannel channel) {
         this.channel = channel;
     }
 
     /**
-     * Connects to a socket of the file system.
+     * Connects to a Unix domain socket.
      *
-     * @param timeoutMillis to wait for a server whose queue of connections is full; 0 for ever
+     * @param timeoutMillis how long to wait if the server's accept queue is full; 0 for no limit
      */
     public static ChannelSocket connect(Path file, int timeoutMillis) throws IOException {
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
@@ -56,14 +54,14 @@ public class ChannelSocket extends Socket {
     }
 
     /**
-     * Waits for at least one byte, within {@link #getSoTimeout}; returns how many came, or -1 at
-     * the end.
+     * Reads at least one byte, blocking for at most {@link #getSoTimeout}. Returns the number of
+     * bytes read, or -1 at end of stream.
      */
     protected int read(ByteBuffer target) throws IOException {
         return withTimeout(readTimeoutMillis, () -> channel.read(target));
     }
 
-    /** Takes all the bytes; the buffer is the caller's again afterwards. */
+    /** Writes all remaining bytes. The caller may reuse the buffer afterwards. */
     protected void write(ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) channel.write(bytes);
     }
@@ -82,7 +80,7 @@ public class ChannelSocket extends Socket {
             return operation.call();
         } catch (IOException e) {
             throw done.isDone()
-                    ? new SocketTimeoutException("nothing came in " + timeoutMillis + " ms")
+                    ? new SocketTimeoutException("timed out after " + timeoutMillis + " ms")
                     : e;
         } finally {
             done.complete(null);
@@ -93,7 +91,7 @@ public class ChannelSocket extends Socket {
         try {
             channel.close();
         } catch (IOException e) {
-            // It is of no use any more, which is all that was wanted.
+            // The channel is unusable either way.
         }
         return null;
     }
@@ -153,25 +151,25 @@ public class ChannelSocket extends Socket {
         return isClosed();
     }
 
-    /** There is none. */
+    /** Returns the loopback address as a placeholder. */
     @Override
     public InetAddress getInetAddress() {
         return InetAddress.getLoopbackAddress();
     }
 
-    /** There is none. */
+    /** Returns the loopback address as a placeholder. */
     @Override
     public InetAddress getLocalAddress() {
         return InetAddress.getLoopbackAddress();
     }
 
-    /** There is none. */
+    /** Returns 0 as a placeholder. */
     @Override
     public int getPort() {
         return 0;
     }
 
-    /** There is none. */
+    /** Returns 0 as a placeholder. */
     @Override
     public int getLocalPort() {
         return 0;
@@ -234,7 +232,10 @@ public class ChannelSocket extends Socket {
         return "socket on " + channel;
     }
 
-    /** {@code Channels.newInputStream} would not read while another thread writes. */
+    /**
+     * Needed because a stream from {@code Channels.newInputStream} cannot read while another thread
+     * writes.
+     */
     private final class ChannelInputStream extends InputStream {
         @Override
         public int read() throws IOException {

@@ -12,20 +12,24 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/** Keys and trust of a client that is no member: a tool, a program, a proxy. */
+/**
+ * Creates TLS contexts for clients that are not cluster members, such as tools, applications and
+ * proxies.
+ */
 public final class ClientSslContexts {
     private ClientSslContexts() {}
 
     /**
-     * Reads the files as they are now. Servers are judged as Go would; their host is looked at
-     * where the connection asks for that ({@code HTTPS} as its algorithm).
+     * Creates a context from the current content of the files. Server certificates are validated
+     * with Go's rules. The host name is verified if the connection's endpoint identification
+     * algorithm is {@code HTTPS}.
      *
-     * @param trustedCa whose signatures count; without it the system roots, as Go finds them
-     * @param certificate to show to servers that ask for one
-     * @param key of the certificate
-     * @param insecureSkipVerify takes any server; for tests
-     * @throws IOException for a file that cannot be read
-     * @throws GeneralSecurityException for one that cannot be used
+     * @param trustedCa the CA certificates; if empty, the system roots as Go locates them
+     * @param certificate the client certificate chain, for mutual TLS
+     * @param key the private key of that certificate
+     * @param insecureSkipVerify disables verification of the server; for tests only
+     * @throws IOException if a file cannot be read
+     * @throws GeneralSecurityException if a certificate or key is invalid
      */
     public static SSLContext create(
             Optional<Path> trustedCa,

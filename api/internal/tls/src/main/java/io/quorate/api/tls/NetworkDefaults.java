@@ -3,8 +3,8 @@ package io.quorate.api.tls;
 import java.security.Security;
 
 /**
- * JVM-wide settings that make name resolution and TLS behave as in Go. Programs apply them;
- * libraries leave the JVM that hosts them alone.
+ * JVM-wide settings that make name resolution and TLS behave as in Go. Only programs apply them;
+ * libraries must not change the settings of the host JVM.
  */
 public final class NetworkDefaults {
     private static final String DISABLED_EXTENSIONS = "jdk.tls.server.disableExtensions";

@@ -19,16 +19,18 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * What etcd asks of a certificate on top of a signature that is trusted: the allowed names (TL-06),
- * and of clients also that it was not revoked (TL-10) and names the address that they come from
- * (TL-05). Its refusals end the handshake.
+ * A trust manager that adds etcd's checks to chain validation. Every certificate must match the
+ * allowed common names or hosts. A client certificate must also not be revoked, and must match the
+ * client's address. A failed check aborts the handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
     private final TlsConfig config;
 
     /**
-     * @param delegate judges signatures, and the names of servers
+     * Creates a policy.
+     *
+     * @param delegate validates certificate chains and the host names of servers
      */
     PeerCertificatePolicy(X509ExtendedTrustManager delegate, TlsConfig config) {
         this.delegate = delegate;
@@ -58,7 +60,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
             throws CertificateException {
-        throw new CertificateException("a certificate is judged with its connection only");
+        throw new CertificateException("cannot verify a certificate without its connection");
     }
 
     @Override
@@ -78,7 +80,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
             throws CertificateException {
-        throw new CertificateException("a certificate is judged with its connection only");
+        throw new CertificateException("cannot verify a certificate without its connection");
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.KeyManagementException;
@@ -17,7 +19,10 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
-/** A context that makes a fresh one for each engine; see {@link TlsContexts#listenerContext}. */
+/**
+ * An {@link SSLContext} that creates each engine from a new context. See {@link
+ * TlsContexts#listenerContext}.
+ */
 final class ReloadingSslContext extends SSLContext {
     private ReloadingSslContext(SSLContextSpi spi, Provider provider) {
         super(spi, provider, "TLS");
@@ -30,7 +35,7 @@ final class ReloadingSslContext extends SSLContext {
                     new Spi(contexts, rejectionMessage, handshakeTimeout, defaultContext),
                     defaultContext.getProvider());
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 
@@ -57,7 +62,7 @@ final class ReloadingSslContext extends SSLContext {
         }
 
         @Override
-        protected SSLEngine engineCreateSSLEngine(String host, int port) {
+        protected SSLEngine engineCreateSSLEngine(@Nullable String host, int port) {
             try {
                 SSLContext context = contexts.server();
                 SSLEngine engine =
@@ -74,10 +79,10 @@ final class ReloadingSslContext extends SSLContext {
         @Override
         protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random)
                 throws KeyManagementException {
-            throw new KeyManagementException("it has keys already");
+            throw new KeyManagementException("the context is already initialized");
         }
 
-        // For callers that only look whether TLS is there.
+        // The remaining methods are for callers that only check whether TLS is available.
 
         @Override
         protected SSLSocketFactory engineGetSocketFactory() {

@@ -7,7 +7,7 @@ import java.net.Socket;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
-/** Makes each socket of a fresh context; see {@link TlsContexts#clientSocketFactory}. */
+/** Creates each socket from a new context. See {@link TlsContexts#clientSocketFactory}. */
 final class ReloadingSslSocketFactory extends SSLSocketFactory {
     private final TlsContexts contexts;
 

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A certificate that signs itself, for {@code --auto-tls} and {@code --peer-auto-tls} (TL-07): an
- * EC key on P-521 of the organization {@code etcd}, valid for the hosts that are listened on.
+ * Generates self-signed certificates for {@code --auto-tls} and {@code --peer-auto-tls}: a P-521 EC
+ * key, the organization {@code etcd}, and the listen hosts as subject alternative names.
  */
 public final class SelfSignedCertificates {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
@@ -29,18 +29,18 @@ public final class SelfSignedCertificates {
 
     private SelfSignedCertificates() {}
 
-    /** Where the pair lies. */
+    /** The paths of a certificate and its key. */
     public record CertificateFiles(Path certificate, Path key) {}
 
     /**
-     * The pair {@code cert.pem} and {@code key.pem} of a folder. One that is there is used as it
-     * is, even when it has run out; else it is made. An interrupted call leaves no certificate, so
-     * the next one makes a new pair.
+     * Returns {@code cert.pem} and {@code key.pem} in a directory, generating them if necessary.
+     * Existing files are reused even if the certificate has expired. An interrupted call leaves no
+     * certificate, so the next call generates a new pair.
      *
-     * @param hosts names and addresses, IPv6 without brackets
-     * @param years how long a new one is valid
-     * @throws IllegalArgumentException for no years at all
-     * @throws IOException when it cannot be written
+     * @param hosts host names and IP addresses, IPv6 without brackets
+     * @param years the validity of a new certificate
+     * @throws IllegalArgumentException if {@code years} is less than 1
+     * @throws IOException if the files cannot be written
      */
     public static CertificateFiles loadOrGenerate(Path directory, List<String> hosts, long years)
             throws IOException, GeneralSecurityException {
@@ -53,7 +53,8 @@ public final class SelfSignedCertificates {
                 new CertificateFiles(absolute.resolve("cert.pem"), absolute.resolve("key.pem"));
         if (hasContent(files.certificate()) && hasContent(files.key())) return files;
         DurableFiles.createDirectories(absolute, attribute("rwx------"));
-        // The certificate is written last, and an old one must never meet the new key.
+        // The certificate is written last, and an old certificate must never be paired with the new
+        // key.
         if (Files.deleteIfExists(files.certificate())) DurableFiles.syncDirectory(absolute);
         ZonedDateTime start = ZonedDateTime.now();
         ZonedDateTime end = start.plus(YEAR.multipliedBy(years));

@@ -2,6 +2,8 @@ package io.quorate.api.tls;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -21,14 +23,14 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 
 /**
- * An engine that keeps to the rules of its {@link TlsContexts} whatever its user sets, logs the
- * handshake that fails (TL-20), and ends the one that takes too long (TL-18): it interrupts the
- * thread that waits for the other side, which closes the channel that it waits at.
+ * A server-side engine that enforces the parameters of its {@link TlsContexts} regardless of what
+ * the caller sets, logs failed handshakes, and applies a handshake timeout. On timeout it
+ * interrupts the reader thread, which closes the channel.
  *
- * <p>After the handshake it rejects renegotiation, as Go's server does (and RFC 9113 §9.2.1
- * requires), and hides TLS 1.3 key updates from a write in progress.
+ * <p>After the handshake it rejects renegotiation, as Go's server does and RFC 9113 §9.2.1
+ * requires, and hides TLS 1.3 key updates from a write in progress.
  *
- * <p>Used by the thread of its connection; the deadline comes from another.
+ * <p>Used by the thread of its connection; the timeout fires on a timer thread.
  */
 final class ServerSslEngine extends SSLEngine {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
@@ -45,11 +47,13 @@ final class ServerSslEngine extends SSLEngine {
     private volatile boolean helloConsumed;
     // Guarded by this.
     private boolean handshakeEnded;
-    private Future<?> timeoutTask;
+    private @Nullable Future<?> timeoutTask;
 
     /**
-     * @param rejectionMessage what to log for a handshake that fails
-     * @param handshakeTimeout how long a handshake may take
+     * Wraps an engine.
+     *
+     * @param rejectionMessage the log message for a failed handshake
+     * @param handshakeTimeout the handshake timeout
      */
     ServerSslEngine(
             SSLEngine delegate,
@@ -71,7 +75,7 @@ final class ServerSslEngine extends SSLEngine {
         if (required.getCipherSuites() != null) {
             parameters.setCipherSuites(required.getCipherSuites());
         }
-        // Where nobody is asked, setting this would take back what "wanted" says; nobody wants.
+        // Passing false also clears wantClientAuth, which is never used.
         parameters.setNeedClientAuth(required.getNeedClientAuth());
         delegate.setSSLParameters(parameters);
     }
@@ -150,7 +154,7 @@ final class ServerSslEngine extends SSLEngine {
         LOG.log(WARNING, rejectionMessage, fields);
     }
 
-    /** The handshake is over, one way or the other; whether it was not so before. */
+    /** Marks the handshake as finished or failed. Returns false if it was already marked. */
     private synchronized boolean markHandshakeEnded() {
         if (handshakeEnded) return false;
         handshakeEnded = true;
@@ -158,10 +162,10 @@ final class ServerSslEngine extends SSLEngine {
         return true;
     }
 
-    /** From now on the calling thread reads what the other side sends. */
+    /** Starts the timeout for the calling thread, which is about to read the handshake. */
     private synchronized void startHandshakeTimeout() {
         Thread reader = Thread.currentThread();
-        // One of a pool might serve somebody else by then.
+        // A pooled platform thread might be serving another connection when the timeout fires.
         if (handshakeEnded || timeoutTask != null || !reader.isVirtual()) return;
         timeoutTask =
                 TIMER.schedule(
@@ -184,7 +188,7 @@ final class ServerSslEngine extends SSLEngine {
         return timer;
     }
 
-    // ---- all else is the engine's
+    // ---- Plain delegation
 
     @Override
     public Runnable getDelegatedTask() {
@@ -312,7 +316,10 @@ final class ServerSslEngine extends SSLEngine {
         return delegate.getHandshakeApplicationProtocol();
     }
 
-    /** The web server's last word before it reads, and only for a connection. */
+    /**
+     * Also starts the handshake timeout. This is the last call before the web server reads, and is
+     * made only for real connections.
+     */
     @Override
     public void setHandshakeApplicationProtocolSelector(
             BiFunction<SSLEngine, List<String>, String> selector) {

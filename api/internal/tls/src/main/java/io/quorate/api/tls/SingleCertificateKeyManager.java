@@ -17,8 +17,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
- * One certificate and its key, shown to every peer that asks. The JDK's own key managers show a
- * certificate only to peers that name its issuer; Go's always show it, and so do we.
+ * A key manager that presents one certificate to every peer that requests one, as Go does. The
+ * JDK's key managers present a certificate only if the peer lists its issuer.
  */
 final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "own";
@@ -32,8 +32,11 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     }
 
     /**
-     * @throws IOException for files that cannot be read
-     * @throws GeneralSecurityException when they cannot be used, or not together
+     * Loads a certificate chain and its key.
+     *
+     * @throws IOException if a file cannot be read
+     * @throws GeneralSecurityException if either is invalid, or the key does not match the
+     *     certificate
      */
     static SingleCertificateKeyManager read(Path certificate, Path key)
             throws IOException, GeneralSecurityException {
@@ -73,7 +76,7 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     private String alias(String... keyTypes) {
         String ownType = keyType(key.getAlgorithm());
         for (String type : keyTypes) {
-            // EC_RSA is an EC key whose certificate an RSA key signed.
+            // EC_RSA denotes an EC key whose certificate was signed with RSA.
             if (keyType(type).equals(ownType) || type.startsWith(ownType + "_")) return ALIAS;
         }
         return null;

@@ -5,26 +5,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The files and rules of one side of a member, its client addresses or its peer addresses, as
- * etcd's flags give them (FL-56 to FL-71). Nothing is read yet.
+ * The TLS settings for either the client or the peer traffic of a member, corresponding to etcd's
+ * flags. The files are not read here.
  *
- * @param certificate chain to show to clients, and to servers when there is no {@code
+ * @param certificate the chain presented to clients, and also to servers if there is no {@code
  *     clientCertificate}
- * @param key of the certificate
- * @param clientCertificate chain to show to servers (TL-13)
- * @param clientKey of the client certificate
- * @param trustedCa whose signatures count; without it the system roots. Asks clients for a
- *     certificate, even where {@code clientCertAuth} is false (TL-03)
- * @param clientCertAuth asks clients for a certificate (TL-02)
- * @param crl revocation list, read at each connection (TL-10)
- * @param allowedCommonNames common names that a certificate may have; empty for any (TL-06)
- * @param allowedHosts hosts that a certificate may stand for; empty for any (TL-06)
- * @param skipClientSanVerification whether certificates of clients need not name their address
- *     (TL-05)
- * @param selfSigned whether this member made the certificate itself, so that nobody can check it:
- *     servers are then trusted without a look (TL-08)
- * @param serverName a name that servers' certificates may have instead of their host's: that of the
- *     domain whose records named them (DN-06)
+ * @param key the private key of {@code certificate}
+ * @param clientCertificate the chain presented to servers
+ * @param clientKey the private key of {@code clientCertificate}
+ * @param trustedCa the CA certificates; if empty, the system roots. Setting it requires client
+ *     certificates even if {@code clientCertAuth} is false
+ * @param clientCertAuth whether clients must present a certificate
+ * @param crl the certificate revocation list, reread for each connection
+ * @param allowedCommonNames the accepted common names; empty to accept any
+ * @param allowedHosts the hosts of which a certificate must match at least one; empty to accept any
+ * @param skipClientSanVerification whether to skip matching a client certificate against the
+ *     client's address
+ * @param selfSigned whether the member generated a self-signed certificate. Such certificates
+ *     cannot be validated, so servers are not verified
+ * @param serverName a name that server certificates may match instead of their host: the domain
+ *     used for DNS SRV discovery
  */
 public record TlsConfig(
         Optional<Path> certificate,
@@ -39,7 +39,7 @@ public record TlsConfig(
         boolean skipClientSanVerification,
         boolean selfSigned,
         Optional<String> serverName) {
-    /** No TLS. */
+    /** TLS is disabled. */
     public static final TlsConfig NONE =
             new TlsConfig(
                     Optional.empty(),
@@ -59,7 +59,7 @@ public record TlsConfig(
         allowedHosts = List.copyOf(allowedHosts);
     }
 
-    /** Servers are known by their hosts. */
+    /** Creates settings without an alternative server name. */
     public TlsConfig(
             Optional<Path> certificate,
             Optional<Path> key,
@@ -87,7 +87,7 @@ public record TlsConfig(
                 Optional.empty());
     }
 
-    /** The same with a name that all servers may have. */
+    /** Returns a copy that also accepts server certificates for the given name. */
     public TlsConfig withServerName(String name) {
         return new TlsConfig(
                 certificate,
@@ -104,7 +104,10 @@ public record TlsConfig(
                 Optional.of(name));
     }
 
-    /** Certificates that the member made by itself; all other rules are dropped, as etcd does. */
+    /**
+     * Returns the settings for a self-signed certificate. As in etcd, all other TLS settings are
+     * dropped.
+     */
     public static TlsConfig of(SelfSignedCertificates.CertificateFiles files) {
         return new TlsConfig(
                 Optional.of(files.certificate()),
@@ -120,12 +123,12 @@ public record TlsConfig(
                 true);
     }
 
-    /** Whether there is neither certificate nor key, and so no TLS. */
+    /** Returns whether neither a certificate nor a key is set, which disables TLS. */
     public boolean isEmpty() {
         return certificate.isEmpty() && key.isEmpty();
     }
 
-    /** In etcd's words, for the log. */
+    /** Returns the settings in the format that etcd logs. */
     @Override
     public String toString() {
         return "cert = %s, key = %s, client-cert=%s, client-key=%s, trusted-ca = %s, client-cert-auth = %s, crl-file = %s"

@@ -22,11 +22,10 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * Keys and trust of one side of a member. Every connection gets a context of its own, made from the
- * files as they are at that moment: renewed certificates and revocations count at once, without a
- * restart, and no connection skips them by resuming an older one (TL-09).
- *
- * <p>Any thread.
+ * Creates the TLS contexts for either the client or the peer traffic of a member. Each connection
+ * gets a new context, built from the current content of the files. Renewed certificates and
+ * revocations therefore apply immediately, and cannot be bypassed by session resumption.
+ * Thread-safe.
  */
 public final class TlsContexts {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
@@ -37,12 +36,12 @@ public final class TlsContexts {
     private final Optional<ReloadingCaFile> caFile;
 
     /**
-     * Reads all files once, so that mistakes end the start.
+     * Validates the configuration and reads the files once, so that errors abort startup.
      *
-     * @throws IllegalArgumentException in etcd's words for files and rules that do not go together,
-     *     and for cipher suites that do not exist
-     * @throws IOException for a file that cannot be read
-     * @throws GeneralSecurityException for one that cannot be used
+     * @throws IllegalArgumentException with etcd's message, if the settings are inconsistent or a
+     *     cipher suite is unknown
+     * @throws IOException if a file cannot be read
+     * @throws GeneralSecurityException if a certificate or key is invalid
      */
     public TlsContexts(TlsConfig config, TlsPolicy policy)
             throws IOException, GeneralSecurityException {
@@ -92,15 +91,16 @@ public final class TlsContexts {
         return list.append(']').toString();
     }
 
-    /** Whether clients must show a certificate. */
+    /** Returns whether clients must present a certificate. */
     public boolean requiresClientAuth() {
         return config.clientCertAuth() || config.trustedCa().isPresent();
     }
 
     /**
-     * For one connection that comes in.
+     * Creates the context for one inbound connection.
      *
-     * @throws IOException when certificate or key cannot be used any more, which has been logged
+     * @throws IOException if the certificate or key is no longer usable; the failure has been
+     *     logged
      */
     public SSLContext server() throws IOException {
         try {
@@ -114,9 +114,10 @@ public final class TlsContexts {
     }
 
     /**
-     * For one connection that goes out.
+     * Creates the context for one outbound connection.
      *
-     * @throws IOException as {@link #server} does
+     * @throws IOException if the certificate or key is no longer usable; the failure has been
+     *     logged
      */
     public SSLContext client() throws IOException {
         try {
@@ -127,27 +128,30 @@ public final class TlsContexts {
         }
     }
 
-    /** What connections that come in may speak, and whether they must show a certificate. */
+    /**
+     * Returns the protocol versions, cipher suites and client authentication setting for inbound
+     * connections.
+     */
     public SSLParameters serverParameters() {
         SSLParameters parameters = policy.parameters();
         parameters.setNeedClientAuth(requiresClientAuth());
         return parameters;
     }
 
-    /** What connections that go out may speak, and whom they ask for. */
+    /** Returns the protocol versions, cipher suites and server name for outbound connections. */
     public SSLParameters clientParameters() {
         SSLParameters parameters = policy.parameters();
-        // The JDK takes a certificate for this name as well as one for the host.
+        // The JDK accepts a certificate for this name as well as one for the host.
         config.serverName().ifPresent(name -> parameters.setServerNames(ServerNames.of(name)));
         return parameters;
     }
 
     /**
-     * One context for a listener that wants no other: its engines are each made as {@link #server}
-     * says, with {@link #serverParameters}, and a handshake may take ten seconds (TL-18). Sockets
-     * cannot be made of it.
+     * Returns a long-lived context for a listener that cannot switch contexts. Each engine is
+     * created from {@link #server} with {@link #serverParameters} and a handshake timeout of ten
+     * seconds. The context must not be used to create sockets.
      *
-     * @param rejectionMessage what to log for a handshake that fails (TL-20)
+     * @param rejectionMessage the log message for a failed handshake
      */
     public SSLContext listenerContext(String rejectionMessage) {
         return listenerContext(rejectionMessage, HANDSHAKE_TIMEOUT);
@@ -157,7 +161,10 @@ public final class TlsContexts {
         return ReloadingSslContext.of(this, rejectionMessage, timeout);
     }
 
-    /** Sockets to servers, each as {@link #client} and {@link #clientParameters} say. */
+    /**
+     * Returns a factory whose sockets each use a new {@link #client} context and {@link
+     * #clientParameters}.
+     */
     public SSLSocketFactory clientSocketFactory() {
         return new ReloadingSslSocketFactory(this);
     }

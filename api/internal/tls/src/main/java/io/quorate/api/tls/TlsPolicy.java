@@ -13,12 +13,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Versions and cipher suites that may be spoken (FL-72, FL-75).
+ * The permitted TLS versions and cipher suites.
  *
- * @param minVersion {@code TLS1.2} or {@code TLS1.3}; empty is TLS 1.2
- * @param maxVersion the same; empty is the newest
- * @param cipherSuites of TLS 1.2, in Go's names; empty for the JVM's choice. Those of TLS 1.3 are
- *     always on, as in Go
+ * @param minVersion {@code TLS1.2} or {@code TLS1.3}; empty means TLS 1.2
+ * @param maxVersion {@code TLS1.2} or {@code TLS1.3}; empty means the latest
+ * @param cipherSuites the TLS 1.2 cipher suites, by their Go names; empty for the JVM's defaults.
+ *     As in Go, the TLS 1.3 suites are always enabled
  */
 public record TlsPolicy(String minVersion, String maxVersion, List<String> cipherSuites) {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
@@ -31,7 +31,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
                     "TLS_AES_256_GCM_SHA384",
                     "TLS_CHACHA20_POLY1305_SHA256");
 
-    /** All that Go 1.26 has a name for, the insecure ones too: etcd takes these (TL-12). */
+    /** All suites that Go 1.26 defines, including the insecure ones. etcd accepts all of them. */
     private static final Set<String> GO_CIPHER_SUITES =
             Set.of(
                     "TLS_AES_128_GCM_SHA256",
@@ -60,7 +60,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
                     "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256",
                     "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256");
 
-    /** Names of old that etcd still takes. */
+    /** Former names that etcd still accepts. */
     private static final Map<String, String> LEGACY_ALIASES =
             Map.of(
                     "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305",
@@ -72,8 +72,10 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
     public static final TlsPolicy DEFAULT = new TlsPolicy("TLS1.2", "", List.of());
 
     /**
-     * @throws IllegalArgumentException in etcd's words for versions and names that do not go
-     *     together or do not exist
+     * Validates the versions.
+     *
+     * @throws IllegalArgumentException with etcd's message, if a version is unknown or the settings
+     *     are inconsistent
      */
     public TlsPolicy {
         cipherSuites = List.copyOf(cipherSuites);
@@ -98,9 +100,10 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
     }
 
     /**
-     * Checks the names of the cipher suites, which etcd does later than the versions.
+     * Validates the cipher suite names. This is a separate step because etcd checks them later than
+     * the versions.
      *
-     * @throws IllegalArgumentException for one that Go does not know
+     * @throws IllegalArgumentException if Go does not define a suite
      */
     public void checkCipherSuites() {
         for (String name : cipherSuites) {
@@ -110,7 +113,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
         }
     }
 
-    /** What a connection may speak; the caller may change it. */
+    /** Returns new parameters with these versions and suites, which the caller may modify. */
     SSLParameters parameters() {
         SSLParameters parameters = new SSLParameters();
         List<String> protocols = new ArrayList<>();
@@ -122,10 +125,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
         return parameters;
     }
 
-    /**
-     * Says which of the cipher suites this JVM does not speak: some that Go knows are switched off
-     * or gone.
-     */
+    /** Logs the configured suites that Go defines but this JVM has disabled or removed. */
     void warnAboutUnsupportedSuites() throws NoSuchAlgorithmException {
         Set<String> supported = supportedSuites();
         List<String> unsupported =
@@ -135,7 +135,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
         if (unsupported.isEmpty()) return;
         LOG.log(
                 WARNING,
-                "this Java does not speak some of --cipher-suites; they are left out",
+                "ignoring --cipher-suites entries that this JVM does not support",
                 Map.of("cipher-suites", unsupported));
     }
 
@@ -151,7 +151,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
             }
             return suites.toArray(String[]::new);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Signs certificates and revokes them. */
+/** A CA for tests that issues and revokes certificates. */
 final class TestCertificateAuthority {
     private static final byte[] ALGORITHM = Der.sequence(TestDer.oid("1.2.840.10045.4.3.2"));
 
@@ -39,15 +39,15 @@ final class TestCertificateAuthority {
         Files.writeString(certificate(), Pem.block("CERTIFICATE", signed));
     }
 
-    /** The certificate that is trusted by all that trust this authority. */
+    /** Returns the CA certificate file. */
     Path certificate() {
         return directory.resolve("ca.pem");
     }
 
     /**
-     * A certificate and its key, as {@code NAME.pem} and {@code NAME.key}.
+     * Issues a certificate and writes it and its key to {@code FILE.pem} and {@code FILE.key}.
      *
-     * @param hosts names and addresses; may be empty
+     * @param hosts DNS names and IP addresses; may be empty
      */
     TlsConfig issue(String file, String commonName, String... hosts) throws Exception {
         KeyPair keys = generateKeyPair();
@@ -82,7 +82,7 @@ final class TestCertificateAuthority {
                 false);
     }
 
-    /** A list with the serial numbers of these certificates, in DER (RFC 5280 §5.1). */
+    /** Writes a DER-encoded CRL (RFC 5280 §5.1) that revokes the given certificates. */
     Path revoke(TlsConfig... revoked) throws Exception {
         ZonedDateTime now = ZonedDateTime.now();
         List<byte[]> entries = new ArrayList<>();

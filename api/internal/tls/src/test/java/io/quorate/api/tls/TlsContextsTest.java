@@ -41,7 +41,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/** Handshakes between members over real sockets, with certificates of an authority. */
+/** Tests handshakes between members over real sockets, with CA-issued certificates. */
 @Timeout(120)
 final class TlsContextsTest {
     @TempDir static Path directory;
@@ -58,7 +58,10 @@ final class TlsContextsTest {
         b = authority.issue("b", "b", "127.0.0.1");
     }
 
-    /** What the server says in the end: the client's name and the protocol, or its refusal. */
+    /**
+     * Performs a handshake and returns the server's result: the client's name and the protocol, or
+     * the error.
+     */
     private static String handshake(TlsConfig server, TlsConfig client) throws Exception {
         return handshake(server, TlsPolicy.DEFAULT, client, TlsPolicy.DEFAULT);
     }
@@ -80,7 +83,7 @@ final class TlsContextsTest {
                                     .createSocket(plain, "127.0.0.1", plain.getPort(), true)) {
                 tlsSocket.getInputStream().read();
             } catch (IOException e) {
-                // The server tells what it did not like; a client of its own mind tells here.
+                // Includes both errors, because either side may have rejected the handshake.
                 return join(accepted) + " / " + e.getMessage();
             }
             return join(accepted);
@@ -109,7 +112,7 @@ final class TlsContextsTest {
             String clientName =
                     tlsSocket.getNeedClientAuth()
                             ? tlsSocket.getSession().getPeerPrincipal().getName()
-                            : "anybody";
+                            : "anonymous";
             return clientName
                     + " "
                     + tlsSocket.getSession().getProtocol()
@@ -137,7 +140,7 @@ final class TlsContextsTest {
     }
 
     /**
-     * A client that connects and says nothing would otherwise hold a thread and a socket for ever.
+     * Otherwise a client that connects and sends nothing would hold a thread and a socket forever.
      */
     @Test
     @Tag("TL-18")
@@ -196,7 +199,7 @@ final class TlsContextsTest {
                         false);
         String result = handshake(a, impostor);
         assertTrue(result.contains("x509: certificate signed by unknown authority"), result);
-        // The trusted file alone asks for certificates.
+        // A trusted CA file alone enables client authentication.
         assertTrue(new TlsContexts(impostor, TlsPolicy.DEFAULT).requiresClientAuth());
         result = handshake(untrusted, a);
         assertTrue(result.contains("x509: certificate signed by unknown authority"), result);
@@ -230,7 +233,8 @@ final class TlsContextsTest {
                         true,
                         false);
         assertTrue(handshake(lenient, named).startsWith("CN=n "));
-        // No names at all fit everywhere, and so does a name that leads here.
+        // A certificate without SANs matches any address, and a DNS name matches if it resolves to
+        // the client.
         assertTrue(handshake(a, authority.issue("o", "o")).startsWith("CN=o "));
         assertTrue(handshake(a, authority.issue("l", "l", "localhost")).startsWith("CN=l "));
     }
@@ -246,7 +250,10 @@ final class TlsContextsTest {
         assertEquals("CN=a", verifiedServerName(a, b.withServerName("example.com")));
     }
 
-    /** Whom a client sees that looks at the server's names, as peers do; or why it sees nobody. */
+    /**
+     * Connects with host name verification, as peers do, and returns the server's name or the
+     * error.
+     */
     private static String verifiedServerName(TlsConfig server, TlsConfig client) throws Exception {
         TlsContexts serverContexts = new TlsContexts(server, TlsPolicy.DEFAULT);
         TlsContexts clientContexts = new TlsContexts(client, TlsPolicy.DEFAULT);
@@ -336,7 +343,7 @@ final class TlsContextsTest {
                 "open " + old.key().get() + ": no such file or directory", missing.getMessage());
     }
 
-    /** Both authorities are trusted while certificates are renewed, then the new one alone. */
+    /** Trusts both CAs while the certificates are being renewed, and then only the new one. */
     @Test
     @Tag("TL-09")
     void caIsRotatedWithoutRestart() throws Exception {
@@ -360,7 +367,7 @@ final class TlsContextsTest {
         assertTrue(handshake(server, after).startsWith("CN=renewed "));
         Files.copy(next.certificate(), trusted, StandardCopyOption.REPLACE_EXISTING);
         assertTrue(handshake(server, before).contains("unknown authority"));
-        // What cannot be read changes nothing.
+        // If the file cannot be read, the previous CAs remain in effect.
         Files.delete(trusted);
         assertTrue(handshake(server, before).contains("unknown authority"));
         assertTrue(handshake(server, after).startsWith("CN=renewed "));
@@ -415,7 +422,7 @@ final class TlsContextsTest {
                 "unexpected TLS cipher suite \"ECDHE-RSA-AES128\"",
                 assertThrows(IllegalArgumentException.class, () -> new TlsContexts(a, unknown))
                         .getMessage());
-        // One of Go's that Java has no more is left out.
+        // A suite that Go defines but the JDK has removed is ignored.
         TlsPolicy withUnsupportedSuite =
                 new TlsPolicy("", "TLS1.2", List.of("TLS_ECDHE_RSA_WITH_RC4_128_SHA", suite));
         SSLParameters parameters = new TlsContexts(a, withUnsupportedSuite).serverParameters();
@@ -526,7 +533,7 @@ final class TlsContextsTest {
                         SelfSignedCertificates.loadOrGenerate(
                                 directory.resolve("fixtures/other"), List.of("x"), 1));
         String result = handshake(files, other);
-        assertTrue(result.startsWith("anybody TLSv1.3"), result);
+        assertTrue(result.startsWith("anonymous TLSv1.3"), result);
         assertThrows(
                 IllegalArgumentException.class,
                 () ->

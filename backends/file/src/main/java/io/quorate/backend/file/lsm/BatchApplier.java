@@ -3,14 +3,15 @@ package io.quorate.backend.file.lsm;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.WriteBatch;
 
-/** One batch on its way into the mem-table, with the count of live bytes. */
+/** Applies a write batch to the memtable and updates the live-byte counts. */
 final class BatchApplier {
     private final Version base;
     private final MemTable.Editor memtable;
     private final long[] liveBytes;
 
     /**
-     * @param base what the batch is applied to; the caller holds its set meanwhile
+     * @param base the version to apply the batch to; the caller must hold a reference to its
+     *     resources
      */
     BatchApplier(Version base) {
         this.base = base;
@@ -35,13 +36,13 @@ final class BatchApplier {
         return memtable.build();
     }
 
-    /** By keyspace id, see {@link Version#liveBytes()}. */
+    /** Returns the updated {@link Version#liveBytes()}, indexed by keyspace ID. */
     long[] liveBytes() {
         return liveBytes;
     }
 
     private void put(Keyspace keyspace, byte[] key, byte[] value) {
-        // A given array of length 0 must not be taken for the tombstone.
+        // The tombstone sentinel is an empty array, and must not be stored as a value.
         byte[] stored = value == MemTable.TOMBSTONE ? new byte[0] : value;
         int oldLength = valueLength(keyspace, key);
         int id = keyspace.id();
@@ -65,7 +66,7 @@ final class BatchApplier {
         return (long) key.length + valueLength + DataBlock.ENTRY_OVERHEAD_BYTES;
     }
 
-    /** Length of the present value, -1 when there is none. */
+    /** Returns the length of the key's current value, or -1 if the key is absent. */
     private int valueLength(Keyspace keyspace, byte[] key) {
         MemTableValue existing = memtable.get(keyspace, key);
         if (existing != null) return length(existing);

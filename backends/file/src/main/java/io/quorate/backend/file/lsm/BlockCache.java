@@ -4,21 +4,25 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Blocks and middles read lately; bounded by bytes. Safe for threads.
+ * A size-bounded cache of SSTable data blocks and overflow blocks. Thread-safe.
  *
- * <p>The policy is 2Q (Johnson and Shasha, 1994): a new block stays for a short probation, and is
- * kept only when it is read again after that. A compaction or a snapshot reads every block. Were
- * these kept, they would push out those in use, and live just long enough for the collector to copy
- * them all while calls wait. A snapshot reads twice, so a state that fits into the cache does stay
- * there.
+ * <p>It uses the scan-resistant 2Q policy (Johnson and Shasha, 1994): a new block enters a small
+ * probation queue, and is admitted to the main LRU queue only if it is read again after leaving
+ * probation. MVCC compaction and snapshots read every block. Caching those blocks would evict the
+ * working set, and they would live just long enough for the garbage collector to copy them, which
+ * lengthens GC pauses. A snapshot reads the data twice, so a state that fits in the cache does end
+ * up cached.
  */
 final class BlockCache {
     private static final int SHARDS = 16;
 
-    /** Of the default size this part holds what one step of a compaction reads. */
+    /**
+     * The probation queue gets 1/32 of the capacity. At the default size, that holds the blocks
+     * read by one step of an MVCC compaction.
+     */
     private static final int PROBATION_DIVISOR = 32;
 
-    /** What one takes in the heap beside its bytes, about. */
+    /** Approximate heap overhead of a cached block. */
     private static final int OVERHEAD_BYTES = 32;
 
     private final Shard[] shards = new Shard[SHARDS];
@@ -34,7 +38,10 @@ final class BlockCache {
         private final LinkedHashMap<Key, byte[]> probation = new LinkedHashMap<>();
         private final LinkedHashMap<Key, byte[]> main = new LinkedHashMap<>(16, 0.75f, true);
 
-        /** The sizes of blocks that have left probation, as many as would fill the shard. */
+        /**
+         * The sizes of blocks recently evicted from probation (A1out in the paper), up to the
+         * shard's capacity in total.
+         */
         private final LinkedHashMap<Key, Long> ghosts = new LinkedHashMap<>();
 
         private long probationBytes;

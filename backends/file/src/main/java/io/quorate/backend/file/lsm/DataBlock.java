@@ -7,41 +7,42 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * Sorted entries of one keyspace, the unit of reading and of checksums in a table file, big-endian:
+ * An SSTable data block: sorted entries of one keyspace, which are read and checksummed together.
+ * The layout is big-endian:
  *
  * <pre>
- * entries   each: key length u32 | value length u32, -1 for a tombstone | key | value
- * offsets   u32 of each entry
- * middles   of the entries' long values, each: offset in the file u64 | length u32
- * counts    of middles u32 | of entries u32
- * crc       u32, CRC32C of table id, offset of the block in the file, and all of the above
+ * entries    each: key length u32 | value length u32 (-1 for a tombstone) | key | value
+ * offsets    u32 for each entry
+ * overflows  for each overflow block: file offset u64 | length u32
+ * counts     overflow blocks u32 | entries u32
+ * crc        u32, CRC32C of the table ID, the block's file offset and all of the above
  * </pre>
  *
- * <p>Of a long value a block holds the ends only, so that a search for keys, and for what rows
- * begin and end with, reads little of the file. Its length is written negative, and in place of the
- * value stand its first {@link #PREFIX_BYTES}, its last {@link #SUFFIX_BYTES}, and u32 each: which
- * of the middles has the rest, and from which byte on. A middle is the rests of neighbours one
- * after another, and a CRC as above.
+ * <p>Only the prefix and suffix of a large value are stored inline, so that a scan of keys and
+ * record headers reads little of the file. Its length is stored negated, and its value field holds
+ * the first {@link #PREFIX_BYTES} bytes, the last {@link #SUFFIX_BYTES} bytes, the index of the
+ * overflow block that has the remainder (u32), and the offset in that block (u32). An overflow
+ * block is the concatenated remainders of adjacent values, followed by a CRC computed as above.
  */
 final class DataBlock {
-    /** Bytes of an entry beside its key and value. */
+    /** Size of an entry, excluding its key and value. */
     static final int ENTRY_OVERHEAD_BYTES = 12;
 
     static final int TRAILER_BYTES = 12;
     static final int OVERFLOW_HANDLE_BYTES = 12;
 
     /**
-     * From this length on a value is long. Below it, so many rows share a block that a second read
-     * would cost a get more than a start would save.
+     * Values of at least this size use an overflow block. For smaller ones, so many entries share a
+     * block that the extra read would cost point lookups more than it saves at startup.
      */
     static final int LARGE_VALUE_BYTES = 512;
 
-    /** Enough for the fields of a row before its value, with a key of a hundred bytes. */
+    /** Large enough for the fields that precede the value in an MVCC record with a 100-byte key. */
     static final int PREFIX_BYTES = 128;
 
     static final int SUFFIX_BYTES = 16;
 
-    /** What an entry has in place of a long value. */
+    /** Size of the inline representation of a large value. */
     static final int LARGE_VALUE_STUB_BYTES = PREFIX_BYTES + SUFFIX_BYTES + 8;
 
     private static final VarHandle INT =
@@ -56,12 +57,12 @@ final class DataBlock {
     private final int overflowHandlesOffset;
     private final int entryOffsetsOffset;
 
-    /** Reads the middles that a block names. */
+    /** Reads the overflow blocks that a data block refers to. */
     interface OverflowReader {
         byte[] read(long offset, int length);
     }
 
-    /** Wraps bytes that passed {@link #hasValidChecksum} and {@link #isWellFormed}. */
+    /** Wraps bytes that have passed {@link #hasValidChecksum} and {@link #isWellFormed}. */
     DataBlock(byte[] bytes) {
         this.bytes = bytes;
         overflowCount = getInt32(bytes, bytes.length - TRAILER_BYTES);
@@ -95,13 +96,19 @@ final class DataBlock {
         return (int) crc.getValue();
     }
 
-    /** Whether the last four bytes are the checksum of the others at this place. */
+    /**
+     * Returns whether the last four bytes are the correct checksum for this content, table and
+     * offset.
+     */
     static boolean hasValidChecksum(byte[] bytes, long tableId, long offset) {
         int length = bytes.length - 4;
         return crc(bytes, length, tableId, offset) == getInt32(bytes, length);
     }
 
-    /** Whether all counts, offsets and lengths stay inside the block and its middles. */
+    /**
+     * Returns whether all counts, offsets and lengths are within the bounds of the block and its
+     * overflow blocks.
+     */
     static boolean isWellFormed(byte[] bytes) {
         if (bytes.length < TRAILER_BYTES) return false;
         DataBlock block = new DataBlock(bytes);
@@ -152,13 +159,13 @@ final class DataBlock {
         return getInt32(bytes, entryOffset(entry) + 4) == -1;
     }
 
-    /** Bytes of the value, -1 for a tombstone. */
+    /** Returns the length of the value, or -1 for a tombstone. */
     int valueLength(int entry) {
         int length = getInt32(bytes, entryOffset(entry) + 4);
         return length < -1 ? -length : length;
     }
 
-    /** The value, or {@link MemTable#TOMBSTONE}. */
+    /** Returns the value, or {@link MemTable#TOMBSTONE}. */
     byte[] value(int entry, OverflowReader overflowReader) {
         int position = entryOffset(entry);
         int length = getInt32(bytes, position + 4);
@@ -187,8 +194,8 @@ final class DataBlock {
     }
 
     /**
-     * The ends of a value as {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix} gives them,
-     * or -1 when the block does not hold that much of it. Not for a tombstone.
+     * Implements {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix} from the inline bytes,
+     * and returns -1 if they do not suffice. Must not be called for a tombstone.
      */
     int readPrefixAndSuffix(int entry, byte[] prefix, byte[] suffix) {
         int position = entryOffset(entry);
@@ -213,7 +220,10 @@ final class DataBlock {
         return overflowReader.read((long) LONG.get(bytes, position), getInt32(bytes, position + 8));
     }
 
-    /** The entry with this key, or -(position of the next larger) - 1. */
+    /**
+     * Returns the index of the entry with this key, or {@code -(insertion point) - 1} if there is
+     * none.
+     */
     int search(byte[] key) {
         int low = 0;
         int high = count - 1;

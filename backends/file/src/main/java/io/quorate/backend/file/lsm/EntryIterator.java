@@ -5,7 +5,10 @@ import io.quorate.spi.storage.ByteTree;
 import java.util.Arrays;
 import java.util.List;
 
-/** A sorted walk over what one table, or several on top of each other, say of a keyspace. */
+/**
+ * A sorted iterator over the entries of one keyspace, including tombstones, in a memtable, an
+ * SSTable or a merge of several.
+ */
 interface EntryIterator {
     EntryIterator EMPTY =
             new EntryIterator() {
@@ -25,23 +28,23 @@ interface EntryIterator {
                 }
             };
 
-    /** Steps to the next key; false at the end. */
+    /** Advances to the next key, and returns false if there is none. */
     boolean next();
 
     byte[] key();
 
-    /** The value, or {@link MemTable#TOMBSTONE}; may be copied for each call. */
+    /** Returns the value or {@link MemTable#TOMBSTONE}. Each call may make a copy. */
     byte[] value();
 
     /**
-     * The ends of a value as {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix} gives them;
-     * -1 when it takes the value to tell.
+     * Implements {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix}, or returns -1 if the
+     * caller must read the whole value instead.
      */
     default int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
         return -1;
     }
 
-    /** Whether the value is {@link MemTable#TOMBSTONE}; copies nothing. */
+    /** Returns whether the current entry is a tombstone, without copying the value. */
     default boolean isTombstone() {
         return value() == MemTable.TOMBSTONE;
     }
@@ -70,14 +73,17 @@ interface EntryIterator {
         };
     }
 
-    /** Lays sources on top of each other, the newest first: it wins where several have a key. */
+    /** Merges iterators. If several contain a key, the newest entry wins. */
     static EntryIterator merge(List<EntryIterator> newestFirst, boolean descending) {
         return newestFirst.size() == 1
                 ? newestFirst.getFirst()
                 : new MergingIterator(newestFirst, descending);
     }
 
-    /** Looks at every source for each step: there are a handful. */
+    /**
+     * A k-way merge. It scans all children at each step instead of using a heap, because there are
+     * only a few.
+     */
     final class MergingIterator implements EntryIterator {
         private final EntryIterator[] children;
         private final boolean descending;
@@ -105,7 +111,7 @@ interface EntryIterator {
             return true;
         }
 
-        /** Moves every source off the key that was the last answer. */
+        /** Advances every child that is positioned on the current key. */
         private void advancePastCurrentKey() {
             byte[] currentKey = children[currentChild].key();
             int kept = 0;

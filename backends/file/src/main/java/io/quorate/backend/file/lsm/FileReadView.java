@@ -6,15 +6,17 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.atomic.AtomicReference;
 
-/** A version of the state, held. A read that fails poisons the store. */
+/** A read view that pins one {@link Version}. A read error fails the store permanently. */
 final class FileReadView implements ReadView {
     private final FileStateStore store;
     private final LogPosition applied;
     private final AtomicReference<Version> version; // null once closed
 
-    /** Takes over the reference that the caller holds on its set. */
+    /** Takes over the caller's reference to the version's resources. */
     FileReadView(FileStateStore store, Version version) {
         this.store = store;
         this.applied = version.applied();
@@ -57,7 +59,10 @@ final class FileReadView implements ReadView {
         if (retained != null) retained.resources().release();
     }
 
-    /** A reference for one call: another thread may close the view meanwhile. */
+    /**
+     * Retains the version for the duration of one call, because another thread may close the view
+     * concurrently.
+     */
     private Version acquire() {
         Version retained = version.get();
         if (retained == null || !retained.resources().tryRetain()) {
@@ -69,8 +74,8 @@ final class FileReadView implements ReadView {
     private final class FileCursor implements Cursor {
         private final Version retained;
         private final EntryIterator iterator;
-        private byte[] key; // null where the cursor stands on nothing
-        private byte[] value; // null until asked for: a walk over keys copies no values
+        private byte @Nullable [] key; // null if the cursor is not positioned on an entry
+        private byte @Nullable [] value; // loaded lazily, so that key-only scans copy no values
 
         FileCursor(Version retained, EntryIterator iterator) {
             this.retained = retained;
@@ -106,7 +111,7 @@ final class FileReadView implements ReadView {
             if (value != null || key == null) return value;
             acquire();
             try {
-                value = iterator.value(); // reads, where it is long
+                value = iterator.value(); // may read an overflow block
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw store.markFailed(e);
             } finally {
@@ -130,7 +135,7 @@ final class FileReadView implements ReadView {
 
         @Override
         public void close() {
-            // Holds nothing of its own.
+            // The view owns all resources.
         }
     }
 }

@@ -6,14 +6,16 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Semaphore;
 
 /**
- * A new state on its way in: one table, written by a thread of its own behind the feeder, which
- * waits when it is {@link #MAX_PENDING_CHUNKS} chunks ahead. Leftovers of a crash are removed at
- * open.
+ * Installs a snapshot as a single SSTable. A dedicated thread writes the file, and the caller
+ * blocks when it is {@link #MAX_PENDING_CHUNKS} chunks ahead. A file left behind by a crash is
+ * deleted at the next open.
  */
 final class FileSnapshotInstaller implements SnapshotInstaller {
     private static final int MAX_PENDING_CHUNKS = 8;
@@ -24,10 +26,10 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     private final IoThread thread = new IoThread("quorate-state-install");
     private final Semaphore pending = new Semaphore(MAX_PENDING_CHUNKS);
     private final long[] liveBytes = new long[Manifest.KEYSPACES];
-    private SsTableFiles.PendingTable pendingTable;
+    private SsTableFiles.@Nullable PendingTable pendingTable;
     private SsTableWriter writer;
-    private SsTable table; // the draft, once it is finished
-    private volatile StorageException failure;
+    private @Nullable SsTable table; // set once the pending table is finished
+    private volatile @Nullable StorageException failure;
     private boolean prepared;
     private boolean closed;
 
@@ -40,7 +42,9 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     @Override
     public void put(Keyspace keyspace, byte[] key, byte[] value) {
         requireOpen();
-        if (prepared) throw new IllegalStateException("the new state is prepared; commit it");
+        if (prepared) {
+            throw new IllegalStateException("the snapshot is already prepared; commit it");
+        }
         byte[] stored = value == MemTable.TOMBSTONE ? new byte[0] : value;
         try {
             if (pendingTable == null) {
@@ -69,7 +73,10 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         }
     }
 
-    /** Takes no lock: a thread that closes the install holds it and waits for this one. */
+    /**
+     * Must not lock: a thread in {@link #close} holds the monitor while it waits for the I/O
+     * thread.
+     */
     private void finish(long bytes) throws IOException {
         if (failure != null) throw failure;
         table = pendingTable.finish(bytes);
@@ -82,7 +89,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         thread.call(() ->
                 runIo(() -> {
                     SsTable installed = table;
-                    table = null; // the store's from here on, whatever becomes of it
+                    table = null; // the store owns the table from here on, even if the commit fails
                     store.commitInstall(position, liveBytes, installed);
                 }));
         markClosed();
@@ -103,9 +110,11 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         }
     }
 
-    /** A full disk ends the install, anything else the store. */
+    /**
+     * Converts an I/O error. A full disk fails only the install; any other error fails the store.
+     */
     private StorageException translate(IOException e) {
-        StorageException exception = StorageException.of("cannot install the new state", e);
+        StorageException exception = StorageException.of("cannot install the snapshot", e);
         return exception instanceof StorageException.FatalException
                 ? store.markFailed(exception)
                 : exception;
@@ -117,7 +126,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         try {
             thread.call(() -> runIo(this::discard));
         } catch (StorageException e) {
-            // The store has reported it, and the next open removes what is left.
+            // The store has reported the failure, and the next open deletes any leftover file.
         } finally {
             markClosed();
         }
@@ -131,13 +140,14 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     private void discard() throws IOException {
-        // The feeder may be in the middle of a step; what it gives this thread is void now.
+        // The caller may be in the middle of a put. Make sure that chunks it still submits are
+        // ignored.
         if (failure == null) failure = new StorageException.ClosedException("install");
         if (pendingTable != null) pendingTable.discard();
         files.discard(table);
     }
 
-    /** Gives a chunk to the writing thread. */
+    /** Submits a chunk to the I/O thread. */
     private void write(ByteBuffer chunk, long offset) {
         pending.acquireUninterruptibly();
         SsTableFiles.PendingTable target = pendingTable;

@@ -1,6 +1,5 @@
 package io.quorate.backend.file.lsm;
 
-import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.FormatMarker;
@@ -13,6 +12,8 @@ import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,32 +28,34 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongPredicate;
 
 /**
- * A log-structured merge tree whose write-ahead log is the Raft log. A commit changes the mem-table
- * only; what a crash takes is replayed by the engine from {@link #durableApplied()} (I2, I4). When
- * the mem-table is large, or a commit asks for FORCE, it is frozen and flushed to a new table file,
- * and a new {@link Manifest} makes table and position durable together.
+ * A {@link StateStore} implemented as an LSM tree, with the Raft log serving as its write-ahead
+ * log. A commit updates only the memtable; after a crash, the engine replays the log from {@link
+ * #durableApplied()} (invariants I2 and I4). When the memtable is full or a commit requests a sync,
+ * the memtable is frozen and flushed to a new SSTable. Writing a new {@link Manifest} then makes
+ * the SSTable and its log position durable atomically.
  *
- * <p>Everything readable is one immutable {@link Version}; a view is a reference to one. Three
- * threads change it: the committer (mem-table), the flusher (frozen to table), the merger (many
- * tables to one). Locks, in the order in which they are taken, none held by readers over I/O:
+ * <p>All readable state is one immutable {@link Version}, and a view is a reference to a version.
+ * Three threads replace it: the committing thread, the flush thread and the compaction thread.
+ * Readers hold no lock during I/O. The lock order is:
  *
- * <ul>
- *   <li>{@code commitLock}: held to change or freeze the mem-table;
- *   <li>{@code manifestLock}: held to change the list of tables, also while the manifest is
- *       written;
- *   <li>{@code lock}: replaces {@link #version}; never held over I/O.
- * </ul>
+ * <ol>
+ *   <li>{@code commitLock}, held to update or freeze the memtable;
+ *   <li>{@code manifestLock}, held to change the SSTable list and write the manifest;
+ *   <li>{@code lock}, held to replace {@link #version}, and never during I/O.
+ * </ol>
  *
- * <p>A full disk leaves the frozen mem-tables in the heap: their FORCE futures fail with NoSpace,
- * and the next flush tries again. A merge that finds no room leaves the tables as they are, until
- * the next flush or until other tables are deleted. Any other I/O error, also of a read, poisons
- * the store.
+ * <p>If the disk is full, frozen memtables stay in memory, synced commits fail with {@link
+ * StorageException.NoSpaceException}, and the next flush retries. A compaction that lacks space is
+ * deferred until the next flush or until other SSTables are deleted. Any other I/O error, including
+ * a read error, fails the store permanently.
  */
 public final class FileStateStore implements StateStore {
-    /** The format of the tables. 2 keeps the middles of long values apart from the keys. */
+    /** The SSTable format. Format 2 stores large values in overflow blocks. */
     private static final int FORMAT = 2;
 
-    /** Frozen mem-tables may take this many times the heap of one before commits wait. */
+    private static final String PLUGIN_NAME = "file";
+
+    /** Commits stall when frozen memtables use more than this multiple of the memtable size. */
     private static final int MAX_IMMUTABLE_MEMTABLES = 3;
 
     private final StorageEnv env;
@@ -68,22 +71,24 @@ public final class FileStateStore implements StateStore {
     private final Object lock = new Object();
 
     private volatile Version version;
-    private volatile StorageException failure;
+    private volatile @Nullable StorageException failure;
     private volatile boolean closed;
 
-    // Guarded by manifestLock for writing.
+    // Writes are guarded by manifestLock.
     private volatile LogPosition durableApplied;
 
     // Guarded by lock.
     private final ArrayDeque<SyncRequest> syncRequests = new ArrayDeque<>();
     private long sequence;
-    private long epoch; // counts installs: what was begun before one is void after it
-    private StorageException.NoSpaceException flushFailure;
+    private long epoch; // incremented by each install, which invalidates flushes in progress
+    private StorageException.@Nullable NoSpaceException flushFailure;
     private boolean flushing;
     private boolean compacting;
-    private FileSnapshotInstaller installer;
+    private @Nullable FileSnapshotInstaller installer;
 
-    /** A caller that waits for a frozen mem-table to be durable. */
+    /**
+     * A pending request for the frozen memtable with the given sequence number to become durable.
+     */
     private record SyncRequest(long sequence, CompletableFuture<Void> future, long startNanos) {}
 
     private FileStateStore(
@@ -102,7 +107,7 @@ public final class FileStateStore implements StateStore {
         version = Version.of(manifest.applied(), manifest.liveBytes(), tables, this::dispose);
     }
 
-    /** Opens and recovers, or creates, the state of a directory. */
+    /** Opens and recovers the state store in a directory, or creates a new one. */
     public static FileStateStore open(StorageEnv env) {
         LsmSettings settings = LsmSettings.of(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
@@ -124,7 +129,8 @@ public final class FileStateStore implements StateStore {
         FileIo io = env.io();
         Path directory = env.directory();
         try {
-            // The stamp is written last: where it exists, a missing manifest is corruption.
+            // The format marker is written last, so if it exists, a missing manifest means
+            // corruption.
             boolean hasMarker = FormatMarker.find(io, directory).isPresent();
             if (hasMarker) checkFormat(io, directory);
             DirectoryLock.recover(io, directory);
@@ -147,7 +153,7 @@ public final class FileStateStore implements StateStore {
 
     private static void checkFormat(FileIo io, Path directory) {
         int found =
-                new FormatMarker(FileStorageProvider.NAME, StorageProvider.Part.STATE, FORMAT)
+                new FormatMarker(PLUGIN_NAME, StorageProvider.Part.STATE, FORMAT)
                         .verifyOrCreate(io, directory);
         if (found == FORMAT) return;
         throw new StorageException.IncompatibleFormatException(
@@ -173,7 +179,7 @@ public final class FileStateStore implements StateStore {
         return manifest;
     }
 
-    /** Tables that a crash left before, or after, a manifest named them. */
+    /** Deletes SSTables that the manifest does not list, which a crash may have left behind. */
     private static void deleteOrphanedTables(FileIo io, Path directory, Manifest manifest)
             throws IOException {
         Set<Long> liveIds = new HashSet<>();
@@ -205,9 +211,9 @@ public final class FileStateStore implements StateStore {
             try {
                 if (position.index() < old.applied().index()) {
                     throw new IllegalArgumentException(
-                            "commit at index "
+                            "cannot commit at index "
                                     + position.index()
-                                    + " after "
+                                    + ": already at index "
                                     + old.applied().index());
                 }
                 BatchApplier applier = new BatchApplier(old);
@@ -243,7 +249,10 @@ public final class FileStateStore implements StateStore {
         return done;
     }
 
-    /** Has a future completed when all that was committed is durable; as {@link #freeze()}. */
+    /**
+     * Arranges for {@code done} to complete once all commits so far are durable. Returns the same
+     * as {@link #freeze()}, or null if there was nothing new to freeze.
+     */
     private VersionResources freezeAndSync(CompletableFuture<Void> done) {
         VersionResources replaced = isFrozen(version) ? null : freeze();
         syncRequests.add(new SyncRequest(sequence, done, System.nanoTime()));
@@ -251,7 +260,10 @@ public final class FileStateStore implements StateStore {
         return replaced;
     }
 
-    /** Whether all of it waits for the flusher: another force on a full disk would add nothing. */
+    /**
+     * Returns whether all commits are already in frozen memtables, so that repeated syncs on a full
+     * disk do not accumulate empty ones.
+     */
     private static boolean isFrozen(Version current) {
         return current.memtable().isEmpty()
                 && !current.frozen().isEmpty()
@@ -259,8 +271,9 @@ public final class FileStateStore implements StateStore {
     }
 
     /**
-     * Hands the mem-table to the flusher, also an empty one: it carries the position. Returns what
-     * the caller releases without the lock.
+     * Freezes the memtable and schedules a flush. An empty memtable is flushed too, because it
+     * carries the log position. Returns the old resources, which the caller must release outside
+     * the lock.
      */
     private VersionResources freeze() {
         Version old = version;
@@ -275,7 +288,10 @@ public final class FileStateStore implements StateStore {
         flusher.execute(this::flush);
     }
 
-    /** Holds a committer back while the flusher is far behind; refuses it on a full disk. */
+    /**
+     * Applies backpressure (a write stall) while flushes are too far behind. Fails the commit if
+     * the disk is full.
+     */
     private void stallIfNeeded() {
         boolean interrupted = false;
         synchronized (lock) {
@@ -297,7 +313,7 @@ public final class FileStateStore implements StateStore {
         if (interrupted) Thread.currentThread().interrupt();
     }
 
-    /** The flusher's failure with the trace of the caller that gets it. */
+    /** Wraps the flush thread's failure so that it carries the caller's stack trace. */
     private static StorageException.NoSpaceException withCallerStackTrace(
             StorageException.NoSpaceException failure) {
         return new StorageException.NoSpaceException(failure.getMessage(), failure);
@@ -308,12 +324,12 @@ public final class FileStateStore implements StateStore {
         return new FileReadView(this, acquireVersion());
     }
 
-    /** The present version with a reference on its set, which the caller releases. */
+    /** Returns the current version with its resources retained. The caller must release them. */
     private Version acquireVersion() {
         while (true) {
             Version current = currentVersion();
             if (current.resources().tryRetain()) return current;
-            // Replaced between the two steps: the next version has live tables.
+            // The version was replaced concurrently; retry with the new one.
         }
     }
 
@@ -343,11 +359,11 @@ public final class FileStateStore implements StateStore {
             List<SyncRequest> failed = endFlush(e);
             for (SyncRequest request : failed) request.future.completeExceptionally(e);
         } catch (StorageException.ClosedException e) {
-            endFlush(null); // close() waits for the end of this
+            endFlush(null); // close() waits for this task
         } catch (StorageException e) {
             markFailed(e);
         } catch (RuntimeException | Error e) {
-            markFailed(new StorageException.FatalException("the state flusher failed: " + e, e));
+            markFailed(new StorageException.FatalException("memtable flush failed: " + e, e));
         }
     }
 
@@ -361,7 +377,7 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    /** All frozen mem-tables as one table, or null when they hold nothing. */
+    /** Writes the frozen memtables to one SSTable. Returns null if they are empty. */
     private SsTable writeTable(List<Version.FrozenMemTable> memtables) throws IOException {
         List<SsTableCompaction.Layer> layers = new ArrayList<>();
         for (Version.FrozenMemTable immutable : memtables) {
@@ -371,7 +387,7 @@ public final class FileStateStore implements StateStore {
     }
 
     private List<SyncRequest> commitFlush(
-            List<Version.FrozenMemTable> memtables, SsTable table, long startEpoch)
+            List<Version.FrozenMemTable> memtables, @Nullable SsTable table, long startEpoch)
             throws IOException {
         Version.FrozenMemTable newest = memtables.getFirst();
         manifestLock.lock();
@@ -391,9 +407,12 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    /** Makes the list of tables durable; the new one is discarded when that found no space. */
+    /** Writes the manifest. If the disk is full, deletes the newly written SSTable. */
     private void writeManifest(
-            LogPosition applied, long[] liveBytes, List<SsTable> tables, SsTable newOrNull)
+            LogPosition applied,
+            long[] liveBytes,
+            List<SsTable> tables,
+            @Nullable SsTable newOrNull)
             throws IOException {
         try {
             files.writeManifest(applied, liveBytes, tables);
@@ -420,10 +439,10 @@ public final class FileStateStore implements StateStore {
     }
 
     /**
-     * Wakes the threads that wait for the flusher; on a full disk returns the callers that waited
-     * for durability.
+     * Ends a flush and wakes stalled committers. If the disk was full, returns the sync requests
+     * that must be failed.
      */
-    private List<SyncRequest> endFlush(StorageException.NoSpaceException noSpace) {
+    private List<SyncRequest> endFlush(StorageException.@Nullable NoSpaceException noSpace) {
         List<SyncRequest> failed = new ArrayList<>();
         synchronized (lock) {
             flushing = false;
@@ -439,7 +458,7 @@ public final class FileStateStore implements StateStore {
         return failed;
     }
 
-    // ---- merge ----
+    // ---- compaction ----
 
     private void maybeScheduleCompaction() {
         synchronized (lock) {
@@ -454,11 +473,11 @@ public final class FileStateStore implements StateStore {
         try {
             while (compactOnce(false)) continue;
         } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
-            return; // the next flush tries again; close() waits for the end of this
+            return; // the next flush retries; close() waits for this task
         } catch (StorageException e) {
             markFailed(e);
         } catch (RuntimeException | Error e) {
-            markFailed(new StorageException.FatalException("the state merger failed: " + e, e));
+            markFailed(new StorageException.FatalException("SSTable compaction failed: " + e, e));
         } finally {
             synchronized (lock) {
                 compacting = false;
@@ -466,13 +485,16 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    /** Merges what is worth it, or everything; false when there was nothing to do. */
+    /**
+     * Runs one compaction, of all SSTables if {@code full} is set. Returns false if there was
+     * nothing to do.
+     */
     private boolean compactOnce(boolean full) {
         Version base = acquireVersionIfUsable();
         if (base == null) return false;
         try {
             List<SsTable> all = base.resources().tables();
-            // What waits to be flushed has the first claim on what is free.
+            // Reserve space for pending memtable flushes.
             long freeBytes = env.io().usableBytes(directory) - base.memtableFileBytes();
             List<SsTable> inputs =
                     full
@@ -493,7 +515,7 @@ public final class FileStateStore implements StateStore {
                             SsTableCompaction.merge(layers, bottommost, writer, () -> closed));
             return commitCompaction(inputs, output);
         } catch (IOException e) {
-            throw StorageException.of("cannot merge the state in " + directory, e);
+            throw StorageException.of("cannot compact the SSTables in " + directory, e);
         } finally {
             base.resources().release();
         }
@@ -503,7 +525,10 @@ public final class FileStateStore implements StateStore {
         return SsTableCompaction.pickInputs(resources, settings.maxTables(), fits);
     }
 
-    /** Flushes go on beside a merge, so it leaves as much again as it takes, or a mem-table. */
+    /**
+     * Returns whether a compaction's output fits. Flushes continue during a compaction, so it
+     * leaves headroom of its own size or one memtable, whichever is smaller.
+     */
     private boolean fits(long bytes, long freeBytes) {
         return bytes + Math.min(bytes, settings.memtableBytes()) <= freeBytes;
     }
@@ -512,13 +537,13 @@ public final class FileStateStore implements StateStore {
         long liveBytes = resources.totalTableLiveBytes();
         if (liveBytes <= freeBytes) return;
         throw new StorageException.NoSpaceException(
-                "a defragmentation of "
+                "defragmenting "
                         + directory
-                        + " writes "
+                        + " needs "
                         + liveBytes
-                        + " bytes and finds room for "
+                        + " bytes, but only "
                         + Math.max(0, freeBytes)
-                        + "; free space",
+                        + " are available; free space",
                 null);
     }
 
@@ -530,14 +555,15 @@ public final class FileStateStore implements StateStore {
         return null;
     }
 
-    private boolean commitCompaction(List<SsTable> inputs, SsTable output) throws IOException {
+    private boolean commitCompaction(List<SsTable> inputs, @Nullable SsTable output)
+            throws IOException {
         VersionResources replaced;
         manifestLock.lock();
         try {
             List<SsTable> current = version.resources().tables();
             int firstIndex = current.indexOf(inputs.getFirst());
             if (firstIndex < 0 || closed) {
-                // An install, or the end, came in between.
+                // A snapshot was installed, or the store was closed, during the compaction.
                 files.discard(output);
                 return false;
             }
@@ -558,14 +584,15 @@ public final class FileStateStore implements StateStore {
         return true;
     }
 
-    // ---- install ----
+    // ---- snapshot installation ----
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
         synchronized (lock) {
             currentVersion();
             if (installer != null) {
-                throw new IllegalStateException("another install is open; close it first");
+                throw new IllegalStateException(
+                        "another snapshot installer is open; close it first");
             }
             installer = new FileSnapshotInstaller(this, files, position);
             return installer;
@@ -578,8 +605,11 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    /** Runs on the install's own thread: the manifest is the moment of the switch. */
-    void commitInstall(LogPosition position, long[] liveBytes, SsTable tableOrNull)
+    /**
+     * Switches to the installed snapshot; writing the manifest is the commit point. Runs on the
+     * installer's I/O thread.
+     */
+    void commitInstall(LogPosition position, long[] liveBytes, @Nullable SsTable tableOrNull)
             throws IOException {
         VersionResources replaced;
         List<SyncRequest> superseded;
@@ -608,9 +638,9 @@ public final class FileStateStore implements StateStore {
         for (SyncRequest request : superseded) request.future.complete(null);
     }
 
-    // ---- the rest ----
+    // ---- maintenance and shutdown ----
 
-    /** Bytes of the table files, and what the mem-tables will add to them. */
+    /** Returns the size of the SSTables plus the estimated flushed size of the memtables. */
     @Override
     public long sizeOnDisk() {
         Version current = currentVersion();
@@ -639,7 +669,8 @@ public final class FileStateStore implements StateStore {
         IoThread.await(flushed);
         try {
             compactor.call(() -> compactOnce(true));
-            // Files that nobody reads are deleted there; the caller looks at the disk next.
+            // Wait until the flush thread has deleted the obsolete files, so that the caller sees
+            // the freed space.
             flusher.call(() -> null);
         } catch (RejectedExecutionException e) {
             throw new StorageException.ClosedException("state store " + directory);
@@ -703,18 +734,18 @@ public final class FileStateStore implements StateStore {
         return version;
     }
 
-    /** Nobody holds the table any more: closes it and, when no manifest names it, deletes it. */
+    /** Closes an SSTable that is no longer referenced, and deletes it if it is obsolete. */
     private void dispose(SsTable table) {
         try {
             if (!closed) {
                 flusher.execute(() -> {
                     files.dispose(table, this::markFailed);
-                    maybeScheduleCompaction(); // one may have waited for this space
+                    maybeScheduleCompaction(); // a compaction may have been waiting for this space
                 });
                 return;
             }
         } catch (RejectedExecutionException e) {
-            // The store was closed in this moment: what is left over is deleted at the next open.
+            // The store was closed concurrently. The next open deletes the file.
         }
         files.closeOnly(table, this::markFailed);
     }

@@ -3,12 +3,12 @@ package io.quorate.backend.file.lsm;
 import io.quorate.spi.plugin.Settings;
 
 /**
- * Settings of the state store; README.md explains them.
+ * The settings of the state store, which are documented in the module's README.
  *
- * @param memtableBytes heap that the mem-table may take before it is flushed to a table
- * @param blockBytes size of a block in a table
- * @param cacheBytes blocks kept in the heap
- * @param maxTables tables that may stand beside each other before some are merged
+ * @param memtableBytes the memory usage at which the memtable is flushed to an SSTable
+ * @param blockBytes the target size of an SSTable data block
+ * @param cacheBytes the capacity of the block cache
+ * @param maxTables the number of SSTables above which a compaction starts
  */
 record LsmSettings(long memtableBytes, int blockBytes, long cacheBytes, int maxTables) {
     static LsmSettings of(Settings settings) {

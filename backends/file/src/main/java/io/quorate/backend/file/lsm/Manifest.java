@@ -13,15 +13,18 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The file that says which tables are the state, and as of which log position. It is replaced as a
- * whole by a rename, which is the commit of a flush, a merge or an install. Big-endian: magic u64,
- * applied index and term u64, next table id u64, 256 times the live bytes of a keyspace u64, count
- * of tables u32, per table its id and length u64, CRC32C u32 over all before.
+ * The {@code MANIFEST} file, which lists the SSTables that make up the state and records their log
+ * position. It is replaced by an atomic rename, which is the commit point of a flush, a compaction
+ * or a snapshot install.
  *
- * @param applied whose effects the tables hold
- * @param nextTableId above every id ever used
- * @param liveBytes bytes of live entries by keyspace id, 256 of them
- * @param tables newest first
+ * <p>The layout is big-endian: magic (u64), applied index and term (u64 each), next table ID (u64),
+ * live bytes of each of the 256 keyspaces (u64 each), table count (u32), ID and length of each
+ * table (u64 each), and the CRC32C of all preceding bytes (u32).
+ *
+ * @param applied the log position that the SSTables reflect
+ * @param nextTableId greater than every table ID used so far
+ * @param liveBytes the size of the live entries, indexed by keyspace ID
+ * @param tables the SSTables, newest first
  */
 record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<TableRef> tables) {
     private static final String FILE_NAME = "MANIFEST";
@@ -31,9 +34,9 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
     private static final int MAX_BYTES = 1 << 20;
 
     /**
-     * A table by id.
+     * A reference to an SSTable.
      *
-     * @param bytes length of its file
+     * @param bytes the length of its file
      */
     record TableRef(long id, long bytes) {}
 
@@ -45,7 +48,9 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
         return directory.resolve(FILE_NAME);
     }
 
-    /** Replaces the manifest, durable on return; the tables it names must be durable. */
+    /**
+     * Atomically replaces the manifest and syncs it. The listed SSTables must already be durable.
+     */
     void write(FileIo io, Path directory) throws IOException {
         Path tempFile = directory.resolve(FILE_NAME + DirectoryLock.TEMP_SUFFIX);
         if (io.exists(tempFile)) io.delete(tempFile);
@@ -105,6 +110,6 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
 
     private static StorageException.CorruptionException corrupt(Path path) {
         return new StorageException.CorruptionException(
-                path + " is damaged; restore this member from its peers or from a backup", null);
+                path + " is corrupt; restore this member from its peers or from a backup", null);
     }
 }

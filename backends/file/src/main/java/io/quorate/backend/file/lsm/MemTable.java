@@ -7,20 +7,23 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Changes that are not in a table file yet. Immutable; an {@link Editor} makes the next one. A
- * deleted key stays, with {@link MemTableValue#TOMBSTONE} as its value, to hide what older tables
- * hold; a cleared keyspace hides all that older tables hold of it.
+ * The changes that have not been flushed to an SSTable. Immutable; an {@link Editor} creates the
+ * next version. A deleted key is stored as a {@link MemTableValue#TOMBSTONE}, which shadows older
+ * layers. A cleared keyspace shadows all of its entries in older layers.
  */
 final class MemTable {
-    /** Stands for a deleted key's value. Known by identity: an empty value is something else. */
+    /**
+     * The sentinel value of a deleted key. It is compared by identity, to distinguish it from an
+     * empty value.
+     */
     static final byte[] TOMBSTONE = new byte[0];
 
-    /** What one entry takes in memory beside its bytes, about. */
+    /** Approximate memory overhead per entry. */
     private static final int ENTRY_MEMORY_BYTES = 64;
 
     static final MemTable EMPTY = new MemTable(emptyTrees(0), new BitSet(), 0, 0);
 
-    private final ByteTree<MemTableValue>[] trees; // by keyspace id
+    private final ByteTree<MemTableValue>[] trees; // indexed by keyspace ID
     private final BitSet cleared;
     private final long bytes;
     private final long entries;
@@ -32,12 +35,12 @@ final class MemTable {
         this.entries = entries;
     }
 
-    /** Bytes that a table file of this would have, about. */
+    /** Returns the approximate size of this memtable as an SSTable. */
     long fileBytes() {
         return bytes;
     }
 
-    /** Memory that this takes, about. */
+    /** Returns the approximate memory usage in bytes. */
     long memoryBytes() {
         return bytes + entries * ENTRY_MEMORY_BYTES;
     }
@@ -65,7 +68,7 @@ final class MemTable {
         return created;
     }
 
-    /** Changes on the way to the next mem-table. */
+    /** Derives a new memtable from an existing one. */
     static final class Editor {
         private final ByteTree<MemTableValue>[] baseTrees;
         private final BitSet cleared;
@@ -75,7 +78,7 @@ final class MemTable {
         private long entries;
 
         /**
-         * @param slab takes the values; held by readers of the result
+         * @param slab stores the values; readers of the new memtable must retain it
          */
         @SuppressWarnings({"unchecked", "rawtypes"})
         Editor(MemTable base, Slab slab) {
@@ -87,7 +90,7 @@ final class MemTable {
             editors = new ByteTree.Editor[baseTrees.length];
         }
 
-        /** The value, a tombstone, or null when this table does not know the key. */
+        /** Returns the value or a tombstone, or null if this memtable has no entry for the key. */
         MemTableValue get(Keyspace keyspace, byte[] key) {
             return editor(keyspace).get(key);
         }
@@ -115,7 +118,7 @@ final class MemTable {
             }
         }
 
-        /** A key that no older table has needs no tombstone. */
+        /** Removes a key that no older layer contains, and that therefore needs no tombstone. */
         void removeWithoutTombstone(Keyspace keyspace, byte[] key) {
             MemTableValue old = editor(keyspace).remove(key);
             if (old == null) return;

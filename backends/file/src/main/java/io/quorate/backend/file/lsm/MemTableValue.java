@@ -3,18 +3,18 @@ package io.quorate.backend.file.lsm;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/** What a mem-table says of a key. */
+/** A value or a tombstone in a memtable. */
 sealed interface MemTableValue {
-    /** The key is deleted. Known by identity. */
+    /** Marks a deleted key. Compared by identity. */
     MemTableValue TOMBSTONE = new OnHeap(MemTable.TOMBSTONE);
 
-    /** Bytes of the value, 0 for a tombstone. */
+    /** Returns the length of the value, or 0 for a tombstone. */
     int length();
 
-    /** The value, which the caller does not change, or {@link MemTable#TOMBSTONE}. */
+    /** Returns the value, which must not be modified, or {@link MemTable#TOMBSTONE}. */
     byte[] bytes();
 
-    /** A small one. */
+    /** A small value, stored on the heap. */
     record OnHeap(byte[] bytes) implements MemTableValue {
         @Override
         public int length() {
@@ -22,7 +22,7 @@ sealed interface MemTableValue {
         }
     }
 
-    /** Part of a {@link Slab}'s memory; read by threads that hold the slab. */
+    /** A value stored in a {@link Slab}. Readers must hold a reference to the slab. */
     record OffHeap(MemorySegment chunk, int offset, int length) implements MemTableValue {
         @Override
         public byte[] bytes() {

@@ -1,35 +1,39 @@
 package io.quorate.backend.file.lsm;
 
+import org.jspecify.annotations.Nullable;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The larger values of one mem-table, outside the heap: rows live as long as the mem-table, too
- * long for a young generation and too short for an old one, and a collector that need not move them
- * stops the member for a shorter time. Filled by the committer, read by anybody who holds a {@link
- * VersionResources} with it; the last of these gives all memory back at once.
+ * Off-heap storage for the larger values of one memtable. These values live as long as the
+ * memtable, which is too long for the young generation and too short for the old one; keeping them
+ * off the heap shortens GC pauses.
+ *
+ * <p>Only the committing thread writes. Any thread that retains a {@link VersionResources}
+ * containing the slab may read. The last release frees all memory at once.
  */
 final class Slab {
-    /** A smaller value takes less as an object than as a place in here. */
+    /** Smaller values use less memory as heap objects. */
     private static final int MIN_VALUE_BYTES = 64;
 
-    /** The first piece of memory; each next one is twice as large until the last is reached. */
+    /** Size of the first chunk. Each following chunk doubles in size, up to the maximum. */
     private static final int MIN_CHUNK_BYTES = 16 << 10;
 
     private static final int MAX_CHUNK_BYTES = 1 << 20;
 
     private final AtomicInteger references = new AtomicInteger();
 
-    // Used by the committer.
-    private Arena arena; // null until the first value comes
+    // Confined to the committing thread.
+    private @Nullable Arena arena; // allocated lazily
     private MemorySegment chunk;
     private int chunkBytes = MIN_CHUNK_BYTES;
     private long used;
     private volatile long bytes;
 
-    /** Somewhere to find the value again. */
+    /** Stores a value and returns a handle to it. */
     MemTableValue store(byte[] value) {
         if (value.length < MIN_VALUE_BYTES) return new MemTableValue.OnHeap(value);
         if (arena == null || chunk.byteSize() - used < value.length) addChunk(value.length);
@@ -48,7 +52,7 @@ final class Slab {
         chunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * chunkBytes);
     }
 
-    /** The bytes of all values stored, including those that were replaced since. */
+    /** Returns the total size of all stored values, including overwritten ones. */
     long bytes() {
         return bytes;
     }
@@ -58,7 +62,7 @@ final class Slab {
     }
 
     void release() {
-        // Counting down and up orders this after all that the committer did.
+        // The atomic reference count orders this after all writes by the committing thread.
         if (references.decrementAndGet() == 0 && arena != null) arena.close();
     }
 }

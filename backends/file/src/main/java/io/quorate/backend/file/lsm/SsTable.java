@@ -3,6 +3,8 @@ package io.quorate.backend.file.lsm;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -10,24 +12,25 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A table file, open for reading. Immutable; its index lives in the heap, its blocks do not. Kept
- * open, and on disk, while somebody holds a reference.
+ * An immutable SSTable file that is open for reading; {@link SsTableWriter} describes the format.
+ * Its index is kept on the heap, and its blocks are read on demand. The file stays open and on disk
+ * while its reference count is positive. Thread-safe.
  */
 final class SsTable {
-    /** One key found, or not. */
+    /** The result of a point lookup: a value or a tombstone. */
     record Entry(DataBlock readBlock, int entryIndex, DataBlock.OverflowReader overflowReader) {
-        /** The value, or {@link MemTable#TOMBSTONE}. */
+        /** Returns the value, or {@link MemTable#TOMBSTONE}. */
         byte[] value() {
             return readBlock.value(entryIndex, overflowReader);
         }
 
-        /** Bytes of the value, -1 for a tombstone; reads nothing. */
+        /** Returns the length of the value, or -1 for a tombstone, without I/O. */
         int valueLength() {
             return readBlock.valueLength(entryIndex);
         }
     }
 
-    /** Offset, length and key length of one block. */
+    /** Size of the fixed part of an index entry: block offset, block length and key length. */
     private static final int INDEX_ENTRY_BYTES = 16;
 
     private final Path path;
@@ -41,7 +44,7 @@ final class SsTable {
     private final AtomicInteger references = new AtomicInteger();
     private volatile boolean obsolete;
 
-    /** The blocks of one keyspace. */
+    /** The index of the data blocks of one keyspace. */
     private record KeyspaceIndex(
             boolean cleared, byte[] lastKey, byte[][] firstKeys, long[] offsets, int[] lengths) {}
 
@@ -57,14 +60,16 @@ final class SsTable {
         return "%016x.table".formatted(id);
     }
 
-    /** The id in a file name, or 0 when it is not a table's. */
+    /** Returns the table ID in a file name, or 0 if the file is not an SSTable. */
     static long parseId(Path path) {
         String name = path.getFileName().toString();
         return name.matches("[0-9a-f]{16}\\.table") ? Long.parseUnsignedLong(name, 0, 16, 16) : 0;
     }
 
     /**
-     * @param bytes the length that the manifest knows
+     * Opens an SSTable and reads its index.
+     *
+     * @param bytes the file length that the manifest records
      */
     static SsTable open(FileIo io, Path directory, long id, long bytes, BlockCache cache)
             throws IOException {
@@ -74,7 +79,7 @@ final class SsTable {
         boolean opened = false;
         try {
             if (channel.size() != bytes) {
-                throw corrupt(path, "has " + channel.size() + " bytes, not " + bytes, null);
+                throw corrupt(path, "has " + channel.size() + " bytes, expected " + bytes, null);
             }
             SsTable table = new SsTable(path, id, bytes, channel, cache);
             table.readIndex();
@@ -113,7 +118,7 @@ final class SsTable {
         return keyspaces[keyspace] != null;
     }
 
-    /** The entry of a key, which may be a tombstone, or null. */
+    /** Returns the entry for a key, which may be a tombstone, or null if there is none. */
     Entry find(int keyspace, byte[] key) {
         KeyspaceIndex blocks = keyspaces[keyspace];
         if (blocks == null || blocks.firstKeys.length == 0) return null;
@@ -125,7 +130,10 @@ final class SsTable {
         return entryIndex < 0 ? null : new Entry(block, entryIndex, this::readCached);
     }
 
-    /** The last block whose first key is at most this one; -1 when all are larger. */
+    /**
+     * Returns the index of the last block whose first key is at most {@code key}, or -1 if there is
+     * none.
+     */
     private static int blockFor(KeyspaceIndex blocks, byte[] key) {
         int low = 0;
         int high = blocks.firstKeys.length - 1;
@@ -138,15 +146,19 @@ final class SsTable {
     }
 
     /**
-     * A walk over a keyspace in [from, toExclusive).
+     * Returns an iterator over the entries of a keyspace in [from, toExclusive).
      *
-     * @param fillCache whether blocks read enter the cache; a merge would only spoil it
+     * @param fillCache whether to use the block cache; false for full scans, which would pollute it
      */
     EntryIterator iterator(
-            int keyspace, byte[] from, byte[] toExclusive, boolean descending, boolean fillCache) {
+            int keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive,
+            boolean descending,
+            boolean fillCache) {
         KeyspaceIndex blocks = keyspaces[keyspace];
         if (blocks == null || blocks.firstKeys.length == 0) return EntryIterator.EMPTY;
-        // Revisions ascend, so most tables lie wholly beside the range; no block of them is read.
+        // Revisions ascend, so most SSTables do not overlap the range and need no I/O.
         boolean belowRange = from != null && Arrays.compareUnsigned(blocks.lastKey, from) < 0;
         boolean aboveRange =
                 toExclusive != null
@@ -155,7 +167,9 @@ final class SsTable {
         return new TableIterator(blocks, from, toExclusive, descending, fillCache);
     }
 
-    /** Reads every block with its middles, and the order of the keys. */
+    /**
+     * Verifies the checksums of all data and overflow blocks, the key order and the entry count.
+     */
     void verify() throws IOException {
         readIndex();
         long seen = 0;
@@ -174,14 +188,17 @@ final class SsTable {
                 for (int entryIndex = 0; entryIndex < block.count(); entryIndex++, seen++) {
                     byte[] key = block.key(entryIndex);
                     if (last != null && Arrays.compareUnsigned(key, last) <= 0) {
-                        throw corrupt(path, "is out of order at " + blocks.offsets[i], null);
+                        throw corrupt(
+                                path,
+                                "has keys out of order in the block at offset " + blocks.offsets[i],
+                                null);
                     }
                     last = key;
                 }
             }
         }
         if (seen != entries) {
-            throw corrupt(path, "has " + seen + " entries, not " + entries, null);
+            throw corrupt(path, "has " + seen + " entries, expected " + entries, null);
         }
     }
 
@@ -189,12 +206,15 @@ final class SsTable {
         references.incrementAndGet();
     }
 
-    /** Gives up a reference; true for the last one. */
+    /** Releases a reference, and returns true if it was the last one. */
     boolean release() {
         return references.decrementAndGet() == 0;
     }
 
-    /** No manifest names it any more: the file goes with the last reference. */
+    /**
+     * Marks the table as removed from the manifest, so that its file is deleted with the last
+     * reference.
+     */
     void markObsolete() {
         obsolete = true;
     }
@@ -220,11 +240,11 @@ final class SsTable {
                 footer.getLong() == SsTableWriter.MAGIC
                         && DataBlock.hasValidChecksum(footerBytes, id, footerOffset);
         if (!valid || indexOffset + indexLength != footerOffset || indexLength < 4) {
-            throw corrupt(path, "has a damaged footer", null);
+            throw corrupt(path, "has a corrupt footer", null);
         }
         byte[] index = read(indexOffset, indexLength);
         if (!DataBlock.hasValidChecksum(index, id, indexOffset)) {
-            throw corrupt(path, "has a damaged index", null);
+            throw corrupt(path, "has a corrupt index", null);
         }
         parseIndex(ByteBuffer.wrap(index, 0, indexLength - 4));
     }
@@ -278,7 +298,7 @@ final class SsTable {
         return bytes(offset, length, fillCache, false);
     }
 
-    /** A block, or a middle, as it was written. */
+    /** Reads a data block or an overflow block and verifies its checksum. */
     private byte[] bytes(long offset, int length, boolean fillCache, boolean isDataBlock) {
         byte[] cached = fillCache ? cache.get(id, offset) : null;
         if (cached != null && cached.length == length) return cached;
@@ -289,10 +309,10 @@ final class SsTable {
             throw StorageException.of("cannot read " + path, e);
         }
         if (!DataBlock.hasValidChecksum(read, id, offset)) {
-            throw corrupt(path, "is damaged at " + offset, null);
+            throw corrupt(path, "has a checksum mismatch at offset " + offset, null);
         }
         if (isDataBlock && !DataBlock.isWellFormed(read)) {
-            throw corrupt(path, "has a malformed block at " + offset, null);
+            throw corrupt(path, "has a malformed block at offset " + offset, null);
         }
         if (fillCache) cache.put(id, offset, read);
         return read;
@@ -300,12 +320,17 @@ final class SsTable {
 
     private byte[] read(long offset, int length) throws IOException {
         if (offset < 0 || length < Integer.BYTES || offset > bytes - length) {
-            throw corrupt(path, "refers to " + length + " bytes at " + offset, null);
+            throw corrupt(
+                    path,
+                    "has an invalid reference to " + length + " bytes at offset " + offset,
+                    null);
         }
         ByteBuffer target = ByteBuffer.allocate(length);
         while (target.hasRemaining()) {
             int count = channel.read(target, offset + target.position());
-            if (count < 0) throw corrupt(path, "ends at " + (offset + target.position()), null);
+            if (count < 0) {
+                throw corrupt(path, "is truncated at offset " + (offset + target.position()), null);
+            }
         }
         return target.array();
     }
@@ -319,15 +344,15 @@ final class SsTable {
 
     private final class TableIterator implements EntryIterator {
         private final KeyspaceIndex blocks;
-        private final byte[] endKey;
+        private final byte @Nullable [] endKey;
         private final boolean descending;
         private final boolean fillCache;
         private int blockIndex;
-        private DataBlock block;
+        private @Nullable DataBlock block;
         private int entryIndex;
-        private byte[] key;
-        // The middle read last: neighbours share it.
-        private byte[] overflow;
+        private byte @Nullable [] key;
+        // The last overflow block read, which adjacent entries share.
+        private byte @Nullable [] overflow;
         private long overflowOffset = -1;
 
         TableIterator(
@@ -343,7 +368,7 @@ final class SsTable {
             seek(descending ? toExclusive : from);
         }
 
-        private void seek(byte[] start) {
+        private void seek(byte @Nullable [] start) {
             if (start == null) {
                 blockIndex = descending ? blocks.firstKeys.length - 1 : 0;
                 block = readBlock(blocks, blockIndex, fillCache);

@@ -9,17 +9,20 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
-/** Which tables become one, and how. */
+/**
+ * The size-tiered compaction policy for SSTables, and the merge that both compactions and flushes
+ * use.
+ */
 final class SsTableCompaction {
-    /** Below this a full merge for the sake of space is not worth it. */
+    /** Minimum amount of garbage that justifies a full compaction to reclaim space. */
     private static final long MIN_GARBAGE_BYTES = 64L << 20;
 
-    /** What a merge writes from one question whether to end to the next. */
+    /** Number of bytes that a merge processes between checks for cancellation. */
     private static final int CANCEL_CHECK_INTERVAL_BYTES = 1 << 20;
 
     private SsTableCompaction() {}
 
-    /** What a merge reads: a table, or a mem-table. */
+    /** An input of a merge: an SSTable or a memtable. */
     interface Layer {
         EntryIterator iterator(int keyspace);
 
@@ -57,11 +60,11 @@ final class SsTableCompaction {
     }
 
     /**
-     * Tables that should become one, next to each other, newest first; none when all is well.
-     * Everything is taken when more than half of it is dead.
+     * Selects adjacent SSTables to compact, newest first, or none if no compaction is needed.
+     * Selects all of them if more than half of their total size is garbage.
      *
-     * @param fits whether there is room for a new table of so many bytes: a merge that cannot end
-     *     must not begin
+     * @param fits tests whether there is disk space for an output of the given size, so that no
+     *     compaction starts that cannot finish
      */
     static List<SsTable> pickInputs(VersionResources resources, int maxTables, LongPredicate fits) {
         List<SsTable> tables = resources.tables();
@@ -80,14 +83,14 @@ final class SsTableCompaction {
     }
 
     /**
-     * How many of the newest become one; 0 when there are no more tables than there may be.
+     * Returns how many of the newest SSTables to compact, or 0 if their number is within the limit.
      *
-     * <p>Size-tiered: from the newest on, tables are taken while the next is no larger than all
-     * taken so far together; where not even the second is, no larger than twice as much, and so on.
-     * A table that is rewritten so becomes part of one that is larger by a good share, which is why
-     * the bytes written grow with the logarithm of the data. (To merge the two smallest instead
-     * looks cheaper each time and is not: the smallest is always the newest, and its neighbour
-     * would be rewritten by every flush.)
+     * <p>The policy is size-tiered. Starting with the newest, tables are selected while the next
+     * one is no larger than all selected ones together. If that selects only one table, the allowed
+     * size ratio is doubled until it selects at least two. Each rewrite thus moves data into a
+     * substantially larger table, so write amplification is logarithmic in the data size. Merging
+     * the two smallest tables would look cheaper, but the smallest is always the newest, so every
+     * flush would rewrite its neighbor.
      */
     static int countTablesToCompact(long[] bytesNewestFirst, int maxTables) {
         if (bytesNewestFirst.length <= maxTables) return 0;
@@ -103,7 +106,10 @@ final class SsTableCompaction {
         }
     }
 
-    /** Whether a rewrite of the oldest table would drop something. */
+    /**
+     * Returns whether the oldest SSTable has tombstones or cleared keyspaces, which a rewrite would
+     * drop.
+     */
     static boolean hasTombstones(SsTable oldest) {
         if (oldest.tombstones() > 0) return true;
         for (int keyspace = 0; keyspace < Manifest.KEYSPACES; keyspace++) {
@@ -113,11 +119,12 @@ final class SsTableCompaction {
     }
 
     /**
-     * Writes layers as one.
+     * Merges layers into one SSTable.
      *
-     * @param newestFirst next to each other in age
-     * @param bottommost whether nothing older exists, so that tombstones have done their work
-     * @param cancelled asked after each MiB; true ends the merge with Closed
+     * @param newestFirst layers that are adjacent in age
+     * @param bottommost whether no older layer exists, so that tombstones can be dropped
+     * @param cancelled polled after each MiB; if true, the merge throws {@link
+     *     StorageException.ClosedException}
      */
     static void merge(
             List<Layer> newestFirst,

@@ -4,6 +4,8 @@ import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -12,7 +14,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** Makes, opens and removes the table files of a directory. Called by threads that do I/O. */
+/**
+ * Creates, opens and deletes the SSTable files of a directory. Must be called only from I/O
+ * threads.
+ */
 final class SsTableFiles {
     private final FileIo io;
     private final Path directory;
@@ -28,7 +33,7 @@ final class SsTableFiles {
         this.nextId = new AtomicLong(nextId);
     }
 
-    /** Fills a table. */
+    /** Writes the entries of a new SSTable. */
     interface TableContent {
         void writeTo(SsTableWriter writer) throws IOException;
     }
@@ -47,7 +52,10 @@ final class SsTableFiles {
         }
     }
 
-    /** A new table, durable and open, but in no manifest yet; null when it would be empty. */
+    /**
+     * Writes, syncs and opens a new SSTable, which is not yet in the manifest. Returns null if it
+     * would be empty.
+     */
     SsTable write(TableContent content) throws IOException {
         PendingTable pendingTable = create();
         boolean done = false;
@@ -69,8 +77,8 @@ final class SsTableFiles {
     }
 
     /**
-     * A table that is being written. It is forced piece by piece: one fsync of all of it would keep
-     * the disk, and with it the Raft log's fsyncs, busy for as long as the whole table takes.
+     * An SSTable that is being written. It is synced incrementally, because a single fsync of the
+     * whole file would keep the disk busy and delay the fsyncs of the Raft log.
      */
     final class PendingTable implements SsTableWriter.Sink {
         private static final int SYNC_INTERVAL_BYTES = 1 << 20;
@@ -86,7 +94,7 @@ final class SsTableFiles {
             this.channel = channel;
         }
 
-        /** Writes here, in the caller's thread. */
+        /** Returns a writer that writes to this file on the calling thread. */
         SsTableWriter writer() {
             return writer(this);
         }
@@ -104,7 +112,9 @@ final class SsTableFiles {
             unsyncedBytes = 0;
         }
 
-        /** Ends the file and makes it durable; null, and nothing done, for an empty one. */
+        /**
+         * Completes, syncs and opens the file. Does nothing and returns null if the table is empty.
+         */
         SsTable finish(SsTableWriter writer) throws IOException {
             if (writer.isEmpty()) return null;
             return finish(writer.finish());
@@ -139,8 +149,8 @@ final class SsTableFiles {
         new Manifest(applied, nextId.get(), liveBytes, refs).write(io, directory);
     }
 
-    /** Removes a table that never got into a manifest. */
-    void discard(SsTable table) throws IOException {
+    /** Closes and deletes an SSTable that was never added to the manifest. */
+    void discard(@Nullable SsTable table) throws IOException {
         if (table == null) return;
         table.close();
         io.delete(table.path());

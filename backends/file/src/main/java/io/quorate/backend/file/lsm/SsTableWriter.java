@@ -10,16 +10,16 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Writes a table file: sorted entries, keyspace after keyspace, in bounded memory (one run of
- * blocks, and a key for each block). The file, big-endian:
+ * Writes an SSTable from sorted entries, one keyspace after another. It buffers only one run of
+ * data blocks and the first key of each block. The file layout is big-endian:
  *
  * <pre>
- * blocks    see {@link DataBlock}; a block holds entries of one keyspace. They stand in runs, each
- *           behind the middles that its blocks name: a scan of keys alone reads MiBs in a piece
- * index     per keyspace: id u8, cleared u8, block count u32, last key,
- *           per block: offset u64, length u32, first key   (a key: length u32, bytes)
- *           then CRC32C as of a block
- * footer    index offset u64 | index length u32 | entries u64 | tombstones u64 | magic u64 | crc u32
+ * blocks  data blocks (see {@link DataBlock}), each with entries of one keyspace. They are written in
+ *         runs, each after its overflow blocks, so key-only scans read contiguous MiBs.
+ * index   per keyspace: id u8, cleared u8, block count u32, last key,
+ *         and per block: offset u64, length u32, first key (a key is length u32, bytes);
+ *         followed by a CRC32C, computed as for a block
+ * footer  index offset u64 | index length u32 | entries u64 | tombstones u64 | magic u64 | crc u32
  * </pre>
  */
 final class SsTableWriter {
@@ -28,7 +28,7 @@ final class SsTableWriter {
     private static final int CHUNK_BYTES = 256 << 10;
     private static final int RUN_BYTES = 1 << 20;
 
-    /** Takes the bytes of the file in order. */
+    /** Receives the bytes of the file in order. */
     interface Sink {
         void write(ByteBuffer bytes, long offset) throws IOException;
     }
@@ -36,36 +36,32 @@ final class SsTableWriter {
     private final long id;
     private final int blockBytes;
 
-    /** Smaller than a block, because a read of one value reads its neighbours too. */
+    /** Smaller than a data block, because reading one value reads its whole overflow block. */
     private final int overflowTargetBytes;
 
     private final Sink sink;
     private final List<KeyspaceIndex> index = new ArrayList<>();
     private ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
     private long chunkOffset;
-    // The block being filled.
+    // The data block being filled.
     private byte[] block;
     private int blockLength;
     private int[] offsets = new int[64];
     private int count;
     private byte[] firstKey;
     private byte[] lastKey;
-    // What it names, the last of them being filled.
+    // Its finished overflow blocks, and the one being filled.
     private final List<OverflowHandle> overflowHandles = new ArrayList<>();
     private byte[] overflow;
     private int overflowLength;
-    // Blocks that wait for their place in the file.
+    // Finished data blocks that have not been written yet.
     private final List<byte[]> run = new ArrayList<>();
     private int runLength;
     private long entries;
     private long tombstones;
     private BitSet cleared = new BitSet();
 
-    /**
-     * Where the blocks of one keyspace are.
-     *
-     * @param firstKeys of each block
-     */
+    /** The locations and first keys of the data blocks of one keyspace. */
     static final class KeyspaceIndex {
         final int keyspace;
         final List<byte[]> firstKeys = new ArrayList<>();
@@ -78,7 +74,7 @@ final class SsTableWriter {
         }
     }
 
-    /** Where the rests of long values are. */
+    /** The location of an overflow block. */
     private record OverflowHandle(long offset, int length) {}
 
     SsTableWriter(long id, int blockBytes, Sink sink) {
@@ -90,7 +86,9 @@ final class SsTableWriter {
         overflow = new byte[blockBytes];
     }
 
-    /** Keyspaces in order of id, keys ascending in each. */
+    /**
+     * Adds an entry. Keyspaces must be added in ID order, and keys in ascending order within each.
+     */
     void add(int keyspace, byte[] key, byte[] valueOrTombstone) throws IOException {
         KeyspaceIndex current = index.isEmpty() ? null : index.getLast();
         if (current == null || current.keyspace != keyspace) {
@@ -125,7 +123,10 @@ final class SsTableWriter {
         if (blockLength >= blockBytes) finishDataBlock();
     }
 
-    /** Writes the ends of a long value into the block, and what lies between into a middle. */
+    /**
+     * Stores the prefix and suffix of a large value in the data block, and the remainder in the
+     * overflow block.
+     */
     private void addLargeValue(byte[] value, int stubOffset) throws IOException {
         int suffixStart = value.length - DataBlock.SUFFIX_BYTES;
         int overflowBytes = suffixStart - DataBlock.PREFIX_BYTES;
@@ -157,7 +158,7 @@ final class SsTableWriter {
         if (overflow.length > 16 * blockBytes) overflow = new byte[blockBytes];
     }
 
-    /** Marks a keyspace as hiding what older tables hold of it. */
+    /** Marks a keyspace as cleared, which shadows its entries in older SSTables. */
     void clear(int keyspace) {
         cleared.set(keyspace);
     }
@@ -166,7 +167,7 @@ final class SsTableWriter {
         return entries == 0 && cleared.isEmpty();
     }
 
-    /** Writes the rest; returns the length of the file. */
+    /** Writes the remaining blocks, the index and the footer, and returns the file length. */
     long finish() throws IOException {
         finishDataBlock();
         flushRun();
@@ -209,7 +210,7 @@ final class SsTableWriter {
                 out.write(keyspaceIndex.firstKeys.get(i));
             }
         }
-        out.writeInt(0); // the checksum
+        out.writeInt(0); // placeholder for the checksum
         return bytes.toByteArray();
     }
 
@@ -267,7 +268,7 @@ final class SsTableWriter {
         return Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 64, needed * 2));
     }
 
-    /** Where the next byte goes. */
+    /** Returns the file offset of the next byte. */
     private long position() {
         return chunkOffset + chunk.position();
     }
@@ -286,14 +287,13 @@ final class SsTableWriter {
         if (chunk.position() == 0) return;
         ByteBuffer full = chunk.flip();
         int length = full.remaining();
-        // The sink may keep the buffer.
+        // The sink may retain the buffer.
         chunk = ByteBuffer.allocate(CHUNK_BYTES);
         sink.write(full, chunkOffset);
         chunkOffset += length;
     }
 
     private static IllegalArgumentException notAscending() {
-        return new IllegalArgumentException(
-                "keys must ascend, and keyspaces in the order of their ids");
+        return new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
     }
 }

@@ -2,17 +2,20 @@ package io.quorate.backend.file.lsm;
 
 import io.quorate.spi.storage.LogPosition;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The whole state after one commit, immutable: the mem-table, frozen ones that are on their way to
- * a table file (newest first), and the tables.
+ * An immutable snapshot of the LSM tree after one commit: the active memtable, the frozen memtables
+ * awaiting flush (newest first), and the SSTables.
  *
- * @param liveBytes bytes of live entries by keyspace id
- * @param slab with values of the mem-table, and of later ones until it is frozen
- * @param resources held by readers
+ * @param liveBytes the size of the live entries, indexed by keyspace ID
+ * @param slab holds the values of the memtable, and is shared with later versions until the
+ *     memtable is frozen
+ * @param resources must be retained while reading
  */
 record Version(
         LogPosition applied,
@@ -23,10 +26,10 @@ record Version(
         VersionResources resources) {
 
     /**
-     * A mem-table that changes no more.
+     * A memtable that accepts no more writes and awaits flush.
      *
-     * @param sequence counts frozen mem-tables
-     * @param applied the state after it
+     * @param sequence increases with each frozen memtable
+     * @param applied the log position of its last commit
      */
     record FrozenMemTable(
             long sequence, MemTable memtable, Slab slab, LogPosition applied, long[] liveBytes) {
@@ -36,9 +39,9 @@ record Version(
     }
 
     /**
-     * What the tables alone hold.
+     * Returns a version that consists of SSTables only.
      *
-     * @param onUnreferenced gets the tables that nobody holds any more
+     * @param onUnreferenced receives each SSTable when its last reference is released
      */
     static Version of(
             LogPosition position,
@@ -51,14 +54,14 @@ record Version(
         return new Version(position, liveBytes, MemTable.EMPTY, slab, List.of(), resources);
     }
 
-    /** After a commit; it shares the set of this one. */
+    /** Returns the version after a commit. It shares the resources of this version. */
     Version with(LogPosition position, MemTable newMemtable, long[] newLiveBytes) {
         return new Version(position, newLiveBytes, newMemtable, slab, frozen, resources);
     }
 
-    // The rest have a set of their own: the caller releases the one of this version.
+    // The following methods create new resources. The caller must release those of this version.
 
-    /** With an empty mem-table in front of the present one, which changes no more. */
+    /** Returns a version in which the current memtable is frozen and an empty one is active. */
     Version freeze(long sequence) {
         List<FrozenMemTable> newFrozen = new ArrayList<>(frozen.size() + 1);
         newFrozen.add(new FrozenMemTable(sequence, memtable, slab, applied, liveBytes));
@@ -72,7 +75,8 @@ record Version(
     }
 
     /**
-     * With tables that hold what was frozen up to a sequence number.
+     * Returns a version in which {@code tables} replace the frozen memtables up to {@code
+     * sequence}.
      *
      * @param tableLiveBytes see {@link VersionResources#tableLiveBytes()}
      */
@@ -84,7 +88,7 @@ record Version(
         return with(memtable, slab, remaining, tables, tableLiveBytes);
     }
 
-    /** With other tables that hold the same. */
+    /** Returns a version with the same content in different SSTables. */
     Version afterCompaction(List<SsTable> tables) {
         return with(memtable, slab, frozen, tables, resources.tableLiveBytes());
     }
@@ -102,7 +106,7 @@ record Version(
         return new Version(applied, liveBytes, newMemtable, newSlab, newFrozen, newResources);
     }
 
-    /** What a table says of a key, or null, of what lies below all mem-tables. */
+    /** Returns the newest SSTable entry for a key, or null. Ignores the memtables. */
     SsTable.Entry findInTables(int keyspace, byte[] key) {
         for (SsTable table : resources.tables()) {
             SsTable.Entry entry = table.find(keyspace, key);
@@ -112,7 +116,7 @@ record Version(
         return null;
     }
 
-    /** The value or null. */
+    /** Returns the value of a key, or null if it is absent. */
     byte[] get(int keyspace, byte[] key) {
         MemTableValue found = memtable.tree(keyspace).get(key);
         if (found != null) return value(found.bytes());
@@ -126,14 +130,18 @@ record Version(
         return entry == null ? null : value(entry.value());
     }
 
-    private static byte[] value(byte[] value) {
+    private static byte @Nullable [] value(byte[] value) {
         return value == MemTable.TOMBSTONE ? null : value;
     }
 
-    /** All that is known of a keyspace in [from, toExclusive), tombstones too. */
-    EntryIterator iterator(int keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+    /** Returns a merged iterator over a keyspace in [from, toExclusive), including tombstones. */
+    EntryIterator iterator(
+            int keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive,
+            boolean descending) {
         List<EntryIterator> iterators = new ArrayList<>();
-        // A walk over all would put out what others read again and again.
+        // A full scan would evict the working set from the block cache.
         boolean fillCache = from != null || toExclusive != null;
         boolean includeOlder =
                 addMemTable(iterators, memtable, keyspace, from, toExclusive, descending);
@@ -159,7 +167,10 @@ record Version(
                 : EntryIterator.merge(iterators, descending);
     }
 
-    /** Adds what a mem-table has; false when it hides everything older. */
+    /**
+     * Adds an iterator over the memtable, and returns false if the memtable shadows all older
+     * layers.
+     */
     private static boolean addMemTable(
             List<EntryIterator> iterators,
             MemTable memtable,
@@ -181,7 +192,7 @@ record Version(
         return sum;
     }
 
-    /** Memory that the mem-table takes. */
+    /** Returns the memory usage of the active memtable. */
     long memoryBytes() {
         return memoryBytes(memtable, slab);
     }

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * What one version of the state reads and somebody must give back: its tables, newest first, and
- * the slabs of its mem-tables; counted as a whole, so that a view is cheap.
+ * The SSTables (newest first) and memtable slabs that a {@link Version} reads. They share one
+ * reference count, which makes opening a view cheap. Thread-safe.
  */
 final class VersionResources {
     private final List<SsTable> tables;
@@ -18,10 +18,10 @@ final class VersionResources {
     private final AtomicInteger references = new AtomicInteger(1);
 
     /**
-     * Starts with one reference, its maker's.
+     * Creates an instance with one reference, owned by the caller.
      *
-     * @param tableLiveBytes bytes of live entries in the tables by keyspace id
-     * @param onUnreferenced gets the tables that nobody holds any more
+     * @param tableLiveBytes the size of the live entries in the SSTables, by keyspace ID
+     * @param onUnreferenced receives each SSTable when its last reference is released
      */
     VersionResources(
             List<SsTable> tables,
@@ -41,7 +41,7 @@ final class VersionResources {
         tableBytes = sum;
     }
 
-    /** A set with one reference that gives its unused tables to the same. */
+    /** Returns a new instance with one reference and the same callback. */
     VersionResources successor(List<SsTable> newTables, long[] liveBytes, List<Slab> newSlabs) {
         return new VersionResources(newTables, liveBytes, newSlabs, onUnreferenced);
     }
@@ -51,24 +51,26 @@ final class VersionResources {
     }
 
     /**
-     * Bytes of live entries by keyspace id, as the tables alone tell: what mem-tables delete still
-     * counts.
+     * Returns the size of the live entries by keyspace ID, considering only the SSTables. Entries
+     * that a memtable deletes still count.
      */
     long[] tableLiveBytes() {
         return tableLiveBytes;
     }
 
-    /** Their sum: what a merge of all tables writes. */
+    /**
+     * Returns the sum of {@link #tableLiveBytes()}, which is the output size of a full compaction.
+     */
     long totalTableLiveBytes() {
         return Arrays.stream(tableLiveBytes).sum();
     }
 
-    /** The bytes of all files; asked for with every write. */
+    /** Returns the total size of the SSTable files. Precomputed, because every write needs it. */
     long tableBytes() {
         return tableBytes;
     }
 
-    /** Takes a reference; false when the last one has gone already. */
+    /** Adds a reference, unless the count has already reached zero. */
     boolean tryRetain() {
         while (true) {
             int count = references.get();
@@ -77,7 +79,10 @@ final class VersionResources {
         }
     }
 
-    /** Gives one back. The last one frees memory, which takes a moment: no lock is held. */
+    /**
+     * Releases a reference. The last release frees native memory, which is slow, so callers must
+     * not hold a lock.
+     */
     void release() {
         if (references.decrementAndGet() > 0) return;
         for (Slab slab : slabs) slab.release();

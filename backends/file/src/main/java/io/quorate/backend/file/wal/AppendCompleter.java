@@ -2,13 +2,15 @@ package io.quorate.backend.file.wal;
 
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Completes the futures of units, in order. While the writer has more to write that is done in a
- * thread of its own beside the next force; else the writer does it, which spares a lone append the
- * hand-over.
+ * Completes append futures in order. While the WAL writer has more work, a dedicated thread
+ * completes them concurrently with the next fsync. Otherwise the writer completes them itself,
+ * which saves a thread handoff under light load.
  */
 final class AppendCompleter {
     private final Thread thread;
@@ -17,7 +19,7 @@ final class AppendCompleter {
     private boolean completing;
     private boolean closing;
 
-    private record Completion(List<WalBatch> batches, StorageException failure) {
+    private record Completion(List<WalBatch> batches, @Nullable StorageException failure) {
         void complete() {
             for (WalBatch batch : batches) {
                 if (failure == null) batch.future.complete(null);
@@ -34,8 +36,11 @@ final class AppendCompleter {
         thread.start();
     }
 
-    /** Completes units, before this returns unless others are still being completed. */
-    void complete(List<WalBatch> batches, StorageException failure) {
+    /**
+     * Completes the futures on the calling thread, or queues them if earlier ones are still being
+     * completed.
+     */
+    void complete(List<WalBatch> batches, @Nullable StorageException failure) {
         synchronized (this) {
             if (completing) {
                 completeAsync(batches, failure);
@@ -45,14 +50,14 @@ final class AppendCompleter {
         new Completion(batches, failure).complete();
     }
 
-    /** Has units completed by the other thread. */
-    synchronized void completeAsync(List<WalBatch> batches, StorageException failure) {
+    /** Queues the futures for the completer thread. */
+    synchronized void completeAsync(List<WalBatch> batches, @Nullable StorageException failure) {
         queue.add(new Completion(batches, failure));
         completing = true;
         notifyAll();
     }
 
-    /** Waits for what was handed over and ends the thread. */
+    /** Waits for queued completions and stops the thread. */
     void close() {
         synchronized (this) {
             closing = true;
@@ -67,15 +72,17 @@ final class AppendCompleter {
         }
     }
 
-    /** The next batch, or null at the end. What next() gave before counts as completed. */
+    /**
+     * Returns the next completion, or null after close. Calling this marks the previous one as
+     * done.
+     */
     private synchronized Completion next() {
         completing = !queue.isEmpty();
         while (queue.isEmpty() && !closing) {
             try {
                 wait();
             } catch (InterruptedException e) {
-                // Code that hangs on a future may interrupt this thread by mistake; the thread goes
-                // on.
+                // A dependent stage may interrupt this thread by mistake. Ignore it.
                 Thread.interrupted();
             }
         }

@@ -1,6 +1,5 @@
 package io.quorate.backend.file.wal;
 
-import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.FormatMarker;
@@ -13,6 +12,8 @@ import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -22,23 +23,29 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A write-ahead log in segment files; see {@link WalFormat} for the bytes and {@link WalRecovery}
- * for what a restart makes of them.
+ * A {@link RaftLog} implemented as a segmented write-ahead log (WAL). See {@link WalFormat} for the
+ * record format and {@link WalRecovery} for crash recovery.
  *
- * <p>append() changes the index in memory and encodes its unit into the group that is staged. One
- * writer thread takes the staged group, writes and forces it, while the next one is being staged,
- * and has the futures completed in order, by {@link AppendCompleter}. So the slower the disk, the
- * larger the groups, and between two forces lies next to nothing.
+ * <p>{@link #append} updates the in-memory index and encodes the batch into the staging group. A
+ * single writer thread takes that group, then writes and syncs it while the next group is being
+ * staged (group commit). {@link AppendCompleter} completes the futures in order. A slower disk
+ * therefore leads to larger groups, and there is almost no idle time between fsyncs.
  *
- * <p>What can go wrong: no room for a new segment is NoSpace and takes the units that did not reach
- * the disk back; any other failure of a write or a force poisons the log, because nobody can know
- * what the disk holds (after a failed fsync the kernel may have dropped the dirty pages).
+ * <p>If the disk is full, the batches that did not reach it are rolled back and fail with {@link
+ * StorageException.NoSpaceException}. Any other write or fsync error fails the log permanently,
+ * because the disk content is then unknown: after a failed fsync, the kernel may have dropped the
+ * dirty pages.
  */
 public final class FileRaftLog implements RaftLog {
-    /** In format 2 the {@link WalHeadMarker} is mandatory. Format 1 gets one at its next write. */
+    /**
+     * In format 2 the {@link WalHeadMarker} is mandatory. A log in format 1 gets one at its next
+     * write.
+     */
     private static final int FORMAT = 2;
 
-    /** A file offset is an int in memory. */
+    private static final String PLUGIN_NAME = "file";
+
+    /** Limited because the in-memory index stores file offsets as ints. */
     private static final long MAX_BATCH_BYTES = 1 << 30;
 
     private final StorageEnv env;
@@ -49,32 +56,36 @@ public final class FileRaftLog implements RaftLog {
     private final Thread writer;
     private final AppendCompleter completer = new AppendCompleter();
 
-    // Used by the writer thread, and by the opener before it starts.
+    // Confined to the writer thread, and to the opening thread before the writer starts.
     private final WalWatermark watermark;
-    private WalSegment current; // null before the first unit of a new log
-    private WalHeadMarker head; // null in a directory of format 1 that has none yet
-    private boolean mustRoll; // a segment may exist that names the present end of the current one
+    private @Nullable WalSegment current; // null until the first batch of a new log
+    private @Nullable WalHeadMarker
+            head; // null in a format 1 directory that has no head marker yet
+    private boolean
+            mustRoll; // a segment may exist on disk that records the current segment's end offset
     private long offset;
     private long groupNumber;
-    private long resumeGroup; // above 0: voids the records of a failed or torn group first
-    private WalState logState; // after what is forced
-    private WalGroup spareGroup = new WalGroup();
+    private long resumeGroup; // if positive, a RESUME record must first invalidate a failed or torn
+    // group
+    private WalState logState; // as of the last synced group
+    private @Nullable WalGroup spareGroup = new WalGroup();
 
-    // The rest is guarded by lock.
+    // The remaining fields are guarded by lock.
     private final Object lock = new Object();
     private final ArrayDeque<WalSegment> segments = new ArrayDeque<>(); // oldest first
-    private WalGroup staging = new WalGroup(); // what the writer takes next
-    private final ArrayDeque<WalBatch> backlog = new ArrayDeque<>(); // what the stage did not take
+    private WalGroup staging = new WalGroup(); // the group that the writer takes next
+    private final ArrayDeque<WalBatch> backlog =
+            new ArrayDeque<>(); // batches that did not fit the staging group
     private long backlogBytes;
     private volatile long
-            segmentFreeBytes; // left in the segment behind all that is staged and queued
-    private int pendingTruncations; // units staged or queued that lower the durable index
+            segmentFreeBytes; // segment space left after all staged and backlogged batches
+    private int pendingTruncations; // staged or backlogged batches that lower the durable index
     private CompletableFuture<Void> lastFuture = CompletableFuture.completedFuture(null);
     private LogIndex index;
-    private LogIdentity identity;
+    private @Nullable LogIdentity identity;
     private HardState hardState;
     private long durableIndex;
-    private StorageException failure;
+    private @Nullable StorageException failure;
     private volatile boolean closing;
     private boolean closed;
 
@@ -82,7 +93,7 @@ public final class FileRaftLog implements RaftLog {
             StorageEnv env,
             WalSettings settings,
             AutoCloseable directoryLock,
-            WalHeadMarker headOrNull,
+            @Nullable WalHeadMarker headOrNull,
             WalRecovery.Result recovered)
             throws IOException {
         this.env = env;
@@ -117,7 +128,7 @@ public final class FileRaftLog implements RaftLog {
         writer = Thread.ofPlatform().daemon().name("quorate-log-writer").unstarted(this::writeLoop);
     }
 
-    /** Opens and recovers, or creates, the log of a directory. */
+    /** Opens and recovers the log in a directory, or creates a new one. */
     public static FileRaftLog open(StorageEnv env) {
         WalSettings settings = WalSettings.of(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
@@ -149,15 +160,14 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * Checks the marker files, or creates them. A new log gets its head marker, then its stamp,
-     * then segments, so a crash cannot leave a later one without the earlier ones.
+     * Verifies the marker files, or creates them. A new log writes its head marker, then its format
+     * marker, then segments, so a crash cannot leave a later file without the earlier ones.
      *
-     * @return the head marker; null only in format 1
+     * @return the head marker, which can be null only in format 1
      */
     private static WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
             throws IOException {
-        FormatMarker marker =
-                new FormatMarker(FileStorageProvider.NAME, StorageProvider.Part.LOG, FORMAT);
+        FormatMarker marker = new FormatMarker(PLUGIN_NAME, StorageProvider.Part.LOG, FORMAT);
         WalHeadMarker head = WalHeadMarker.find(io, directory);
         if (FormatMarker.find(io, directory).isPresent()) {
             int format = marker.verifyOrCreate(io, directory);
@@ -203,8 +213,8 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * What was read may stand in the page cache only (the process was killed, not the machine), and
-     * a torn tail must be voided before anything is written over it.
+     * Syncs the recovered segment, which may exist only in the page cache if the process was
+     * killed. Also invalidates a torn tail before anything is written over it.
      */
     private void syncRecoveredTail() throws IOException {
         current.sync();
@@ -289,17 +299,18 @@ public final class FileRaftLog implements RaftLog {
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, HardState hardStateOrNull) {
+    public CompletableFuture<Void> append(
+            List<LogEntry> entries, @Nullable HardState hardStateOrNull) {
         List<LogEntry> added = List.copyOf(entries);
         long bytes = WalBatch.bytes(added, hardStateOrNull);
         if (bytes > MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
-                    "a unit of " + bytes + " bytes; at most " + MAX_BATCH_BYTES + " are possible");
+                    "the batch has " + bytes + " bytes, but the limit is " + MAX_BATCH_BYTES);
         }
         requireSpace(bytes);
         synchronized (lock) {
             requireUsable();
-            // An empty unit is durable when the one before is.
+            // An empty batch is durable as soon as the previous one is.
             if (added.isEmpty() && hardStateOrNull == null) return lastFuture.copy();
             requireContiguous(added);
             WalBatch.UndoState undoState = undoState();
@@ -316,8 +327,8 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * Refuses a unit while there is no room for the next segment, before anything of it is taken.
-     * That a segment which is just being made fails is rare; the writer then takes units back.
+     * Rejects a batch up front if it needs a new segment and none can be allocated. In the rare
+     * case that an allocation in progress fails later, the writer rolls the batch back.
      */
     private void requireSpace(long bytes) {
         if (closing || bytes <= segmentFreeBytes) return;
@@ -347,18 +358,19 @@ public final class FileRaftLog implements RaftLog {
         }
         long lastCommitted = Math.min(hardState.commit(), index.lastIndex());
         if (next <= Math.max(index.baseIndex(), lastCommitted)) {
-            throw new IllegalArgumentException("entry " + next + " would replace a committed one");
+            throw new IllegalArgumentException(
+                    "entry " + next + " would replace a committed entry");
         }
         for (LogEntry entry : added) {
             if (entry.index() != next++) {
                 throw new IllegalArgumentException(
-                        "entry " + entry.index() + " where " + (next - 1) + " was due");
+                        "expected entry " + (next - 1) + ", but got " + entry.index());
             }
         }
     }
 
     private void enqueue(WalBatch batch) {
-        // The writer waits for something to write, and for nothing else.
+        // The writer waits on the lock only while it is idle.
         if (isIdle()) lock.notifyAll();
         if (backlog.isEmpty() && staging.canAdd(batch.bytes)) {
             staging.add(batch, index);
@@ -414,7 +426,10 @@ public final class FileRaftLog implements RaftLog {
             requireInRange(newBaseIndex);
             if (newBaseIndex > durableIndex) {
                 throw new IllegalArgumentException(
-                        "compact to " + newBaseIndex + " above the durable index " + durableIndex);
+                        "cannot compact to "
+                                + newBaseIndex
+                                + ": the durable index is "
+                                + durableIndex);
             }
             index.truncatePrefix(newBaseIndex);
             enqueue(WalBatch.control(WalFormat.BASE, undoState(), newBaseIndex, index.baseTerm()));
@@ -477,7 +492,7 @@ public final class FileRaftLog implements RaftLog {
         watermark.close();
     }
 
-    /** Waits for a thread to end without regard to interrupts, which stay set. */
+    /** Waits uninterruptibly for a thread to exit, preserving the caller's interrupt status. */
     static void joinUninterruptibly(Thread thread) {
         boolean interrupted = false;
         while (thread.isAlive()) {
@@ -500,7 +515,7 @@ public final class FileRaftLog implements RaftLog {
             throw new IllegalArgumentException(
                     "entry "
                             + entryIndex
-                            + " is not held; the log holds ("
+                            + " is out of range ("
                             + index.baseIndex()
                             + ", "
                             + index.lastIndex()
@@ -508,14 +523,14 @@ public final class FileRaftLog implements RaftLog {
         }
     }
 
-    // ---- the writer thread ----
+    // ---- writer thread ----
 
     private void writeLoop() {
         WalGroup next = null;
         while (next != null || awaitWork()) next = commitGroup(next);
     }
 
-    /** Waits for something to write; false at the end. */
+    /** Waits until there is something to write. Returns false once the log is closing and idle. */
     private boolean awaitWork() {
         synchronized (lock) {
             while (isIdle() && !closing) waitForWork();
@@ -527,12 +542,12 @@ public final class FileRaftLog implements RaftLog {
         try {
             lock.wait();
         } catch (InterruptedException e) {
-            // Nobody has this thread; if somebody interrupts it all the same, it goes on.
+            // This thread is private, so an interrupt can only be accidental. Ignore it.
             Thread.interrupted();
         }
     }
 
-    /** What is staged; from here on the next group is staged, behind it. */
+    /** Seals and returns the staging group, and starts a new one at its end offset. */
     private WalGroup takeStagedGroup() {
         WalGroup writeGroup = staging;
         writeGroup.seal();
@@ -556,10 +571,10 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * Writes and forces a group; without one, finds it. Returns the next one, null while there is
-     * none.
+     * Writes and syncs a group, or only obtains the next group if the argument is null. Returns the
+     * next group to write, or null if there is none.
      */
-    private WalGroup commitGroup(WalGroup group) {
+    private WalGroup commitGroup(@Nullable WalGroup group) {
         List<WalBatch> batches = group == null ? List.of() : group.batches();
         try {
             if (group == null) return nextGroup();
@@ -593,8 +608,9 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * The stage has no place after an error and when the next unit does not fit the segment. The
-     * rest of a failed group is made void, or the next segment taken.
+     * Assigns a file position to the staging group, which has none after an error or when the next
+     * batch does not fit the segment. First invalidates the remains of a failed group, or rolls to
+     * a new segment, as needed.
      */
     private WalGroup openStagingGroup() throws IOException {
         if (resumeGroup > 0 && current != null) writeResume();
@@ -612,9 +628,9 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * Starts the next segment, with its first record as a group of its own. A failed write may
-     * still have stored that record, and recovery would then cut the current segment where the
-     * record says. So nothing more is appended to the current segment.
+     * Starts a new segment and writes its header record as a separate group. A failed write may
+     * still have stored that record, and recovery would then truncate the current segment at the
+     * recorded offset. After such a failure, nothing more is appended to the current segment.
      */
     private void rollSegment(long batchBytes) throws IOException {
         WalSegment segment = preallocator.take(batchBytes + WalFormat.SEGMENT_HEADER_BYTES);
@@ -642,7 +658,7 @@ public final class FileRaftLog implements RaftLog {
         preallocator.prepareAsync();
     }
 
-    /** Makes the head marker name the current segment, before a unit is written to it. */
+    /** Updates the head marker to the current segment, before the first batch is written to it. */
     private void advanceHead() {
         if (head != null && head.segmentId() == current.id) return;
         WalHeadMarker next = new WalHeadMarker(current.id, current.bytes);
@@ -654,9 +670,14 @@ public final class FileRaftLog implements RaftLog {
         head = next;
     }
 
-    /** Voids what a torn or failed group left behind {@link #offset}; see {@link WalFormat}. */
+    /**
+     * Writes a {@link WalFormat#RESUME} record, which invalidates what a torn or failed group left
+     * after {@link #offset}.
+     */
     private void writeResume() throws IOException {
-        if (current.bytes - offset < WalFormat.controlBytes(0)) return; // no room, so no remnants
+        if (current.bytes - offset < WalFormat.controlBytes(0)) {
+            return; // no record fits, so there is nothing to invalidate
+        }
         ByteBuffer record = ByteBuffer.allocate(WalFormat.controlBytes(0));
         long flags = WalFormat.groupField(resumeGroup, true, true);
         WalFormat.putControl(record, offset, current.id, flags, WalFormat.RESUME);
@@ -701,8 +722,8 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /**
-     * After the force: the log says what is durable, and callers that wait for it are told. Returns
-     * the next group, if it is staged.
+     * Advances the durable index after an fsync, completes the group's futures and releases
+     * compacted segments. Returns the next group if one is staged.
      */
     private WalGroup completeGroup(WalGroup synced) {
         List<WalBatch> batches = synced.batches();
@@ -734,7 +755,7 @@ public final class FileRaftLog implements RaftLog {
         return next;
     }
 
-    /** What came since may have replaced what was just forced. */
+    /** Lowers the durable index for pending batches that replace entries which were just synced. */
     private void applyPendingTruncations() {
         for (WalBatch batch : pendingBatches()) {
             if (batch.controlKind == WalFormat.RESET) {
@@ -745,14 +766,14 @@ public final class FileRaftLog implements RaftLog {
         }
     }
 
-    /** Units that the writer has not taken yet, oldest first. */
+    /** Returns the batches that the writer has not taken yet, oldest first. */
     private List<WalBatch> pendingBatches() {
         List<WalBatch> pending = new ArrayList<>(staging.batches());
         pending.addAll(backlog);
         return pending;
     }
 
-    /** Undoes the units that are not on disk, newest first: nothing of them took effect. */
+    /** Rolls back all batches that are not on disk, newest first, and fails their futures. */
     private void rollBack(List<WalBatch> batches, StorageException.NoSpaceException cause) {
         List<WalBatch> failed;
         synchronized (lock) {
@@ -765,7 +786,10 @@ public final class FileRaftLog implements RaftLog {
         completer.complete(failed, cause);
     }
 
-    /** These and all that came since; afterwards nothing waits and the stage has no place. */
+    /**
+     * Removes all pending batches and returns them, preceded by {@code first}. The staging group is
+     * left without a file position.
+     */
     private List<WalBatch> drainPending(List<WalBatch> first) {
         List<WalBatch> all = new ArrayList<>(first);
         all.addAll(pendingBatches());
@@ -778,7 +802,9 @@ public final class FileRaftLog implements RaftLog {
     }
 
     private void undo(WalBatch batch) {
-        if (batch.controlKind == WalFormat.BASE) return; // nothing is lost: the next one repeats it
+        if (batch.controlKind == WalFormat.BASE) {
+            return; // safe to drop: the next compaction supersedes it
+        }
         if (batch.controlKind == WalFormat.RESET) index = batch.undoState.index();
         if (!batch.entries.isEmpty()) {
             long first = batch.entries.getFirst().index();

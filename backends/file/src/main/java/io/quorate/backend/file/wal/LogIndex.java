@@ -5,22 +5,22 @@ import io.quorate.spi.storage.LogEntry;
 import java.util.Arrays;
 
 /**
- * Where each entry of the log is, its term, and the entry itself while it is among the recent ones.
- * Twenty-odd bytes for an entry that is on disk only. Not safe for several threads.
+ * The in-memory index of the WAL: the term, length and file location of every entry, plus a cache
+ * of recent entries. An uncached entry takes a little over 20 bytes. Not thread-safe.
  */
 final class LogIndex {
     private final long maxCacheBytes;
     private long baseIndex;
     private long baseTerm;
-    private int head; // position of baseIndex + 1 in the arrays
+    private int head; // array slot of baseIndex + 1
     private int count;
     private long[] terms = new long[64];
     private int[] lengths = new int[64];
-    private WalSegment[] segments = new WalSegment[64]; // null until written
+    private WalSegment[] segments = new WalSegment[64]; // null until the entry has a file location
     private int[] offsets = new int[64];
     private LogEntry[] cached = new LogEntry[64];
     private long cachedBytes;
-    private long firstCached = 1; // entries below are not cached
+    private long firstCached = 1; // entries below this index are not cached
 
     LogIndex(long maxCacheBytes, long baseIndex, long baseTerm) {
         this.maxCacheBytes = maxCacheBytes;
@@ -30,7 +30,8 @@ final class LogIndex {
     }
 
     /**
-     * Entries taken away by {@link #truncateSuffix}, to be put back when their successors failed.
+     * The entries that {@link #truncateSuffix} removed, kept so that they can be restored if their
+     * replacements are rolled back.
      */
     record Suffix(
             long[] terms, int[] lengths, WalSegment[] segments, int[] offsets, LogEntry[] cached) {}
@@ -67,12 +68,12 @@ final class LogIndex {
         return offsets[slotOf(index)];
     }
 
-    /** The entry, or null when it must be read from its segment. */
+    /** Returns the cached entry, or null if it must be read from its segment. */
     LogEntry cached(long index) {
         return cached[slotOf(index)];
     }
 
-    /** Adds the next entry, which is not on disk yet. */
+    /** Appends an entry that is not on disk yet. */
     void add(LogEntry entry) {
         int slot = ensureSlot();
         terms[slot] = entry.term();
@@ -82,7 +83,7 @@ final class LogIndex {
         count++;
     }
 
-    /** Adds the next entry as found on disk. */
+    /** Appends an entry that recovery found on disk. */
     void addOnDisk(long term, int dataLength, WalSegment segment, int offset) {
         int slot = ensureSlot();
         terms[slot] = term;
@@ -93,7 +94,7 @@ final class LogIndex {
         firstCached = lastIndex() + 1;
     }
 
-    /** Notes where an entry is going to be, unless another has taken its place since. */
+    /** Records the file location of an entry, unless the entry has been replaced. */
     void setLocation(LogEntry entry, WalSegment segment, int offset) {
         if (!contains(entry.index())) return;
         int slot = slotOf(entry.index());
@@ -102,7 +103,7 @@ final class LogIndex {
         offsets[slot] = offset;
     }
 
-    /** Forgets the oldest cached entries that are durable until the cache is within its bound. */
+    /** Evicts the oldest durable entries from the cache until it is within its size limit. */
     void evict(long durableIndex) {
         while (cachedBytes > maxCacheBytes && firstCached <= durableIndex) {
             int slot = slotOf(firstCached);
@@ -112,7 +113,7 @@ final class LogIndex {
         }
     }
 
-    /** Removes the entries from this index on. */
+    /** Removes and returns the entries from {@code index} onward. */
     Suffix truncateSuffix(long index) {
         int from = slotOf(index);
         int to = head + count;
@@ -131,7 +132,7 @@ final class LogIndex {
         return dropped;
     }
 
-    /** Puts back what {@link #truncateSuffix} removed, at the end. */
+    /** Appends entries that {@link #truncateSuffix} removed. */
     void restore(Suffix suffix) {
         for (int i = 0; i < suffix.terms.length; i++) {
             int slot = ensureSlot();
@@ -145,7 +146,7 @@ final class LogIndex {
         }
     }
 
-    /** Forgets the entries up to this index, which is held. */
+    /** Removes the entries up to and including {@code index}, which must be present. */
     void truncatePrefix(long index) {
         long term = term(index);
         int dropped = (int) (index - baseIndex);
@@ -164,11 +165,12 @@ final class LogIndex {
         return head + (int) (index - baseIndex - 1);
     }
 
-    /** Makes room for one more entry and returns its place. */
+    /** Ensures capacity for one more entry and returns its slot. */
     private int ensureSlot() {
         int end = head + count;
         if (end < terms.length) return end;
-        // Half empty: moving down is enough. Each move or copy pays for as many adds.
+        // If half of the array is unused, shifting down suffices. Either way, the amortized cost is
+        // constant.
         int capacity = head >= terms.length / 2 ? terms.length : terms.length * 2;
         terms = Arrays.copyOf(Arrays.copyOfRange(terms, head, end), capacity);
         lengths = Arrays.copyOf(Arrays.copyOfRange(lengths, head, end), capacity);

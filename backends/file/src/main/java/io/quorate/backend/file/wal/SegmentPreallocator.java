@@ -4,6 +4,8 @@ import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -12,19 +14,19 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Keeps the next segment ready before it is needed. A segment is a recycled file when there is one
- * (its blocks are allocated, so an fdatasync need not touch the journal of the file system), else a
- * new one filled with zeros. All file work is done on a thread of its own.
+ * Prepares the next WAL segment before it is needed. It recycles an old segment file if possible,
+ * because fdatasync on already allocated blocks avoids the file system journal; otherwise it
+ * creates a zero-filled file. All file operations run on a dedicated thread. Thread-safe.
  *
- * <p>A new log starts with a small segment, and each next one is four times as large until the
- * configured size is reached: a member that has just been created must not wait for zeros which it
- * may never need.
+ * <p>A new log starts with a small segment, and each following one is four times as large until the
+ * configured size is reached. This way, a new member does not wait for the preallocation of space
+ * that it may never need.
  */
 final class SegmentPreallocator {
-    /** Released files kept for reuse; more are deleted. */
+    /** Maximum number of released files that are kept for recycling. */
     private static final int MAX_SPARES = 2;
 
-    /** The first segment of a new log has this part of the configured size, and at most 1 MiB. */
+    /** The first segment of a new log has 1/64 of the configured size, and at most 1 MiB. */
     private static final int FIRST_SEGMENT_DIVISOR = 64;
 
     private static final long MAX_FIRST_SEGMENT_BYTES = 1 << 20;
@@ -39,17 +41,17 @@ final class SegmentPreallocator {
     // Guarded by this.
     private final ArrayDeque<Spare> spares = new ArrayDeque<>();
     private long nextId;
-    private long nextBytes; // at least this is prepared next; at most segmentBytes
-    private WalSegment next;
+    private long nextBytes; // minimum size of the next segment; at most segmentBytes
+    private @Nullable WalSegment next;
     private boolean preparing;
-    private StorageException failure; // why there is no next
-    private long idleBytes; // of spares and next
+    private @Nullable StorageException failure; // why the next segment could not be prepared
+    private long idleBytes; // total size of the spares and the next segment
 
     private record Spare(Path path, long bytes) {}
 
     /**
-     * @param lastBytes size of the segment that is written now, 0 for none
-     * @param nextId above the id of every segment in the directory
+     * @param lastBytes the size of the current segment, or 0 if there is none
+     * @param nextId greater than the ID of every segment in the directory
      */
     SegmentPreallocator(
             FileIo io,
@@ -68,7 +70,7 @@ final class SegmentPreallocator {
         thread = new IoThread("quorate-log-files");
     }
 
-    /** Starts to make the next segment, unless there is one or it is being made. */
+    /** Starts preparing the next segment, unless it is ready or in progress. */
     synchronized void prepareAsync() {
         if (next != null || preparing) return;
         preparing = true;
@@ -76,7 +78,10 @@ final class SegmentPreallocator {
         thread.execute(this::prepareNext);
     }
 
-    /** Why the next segment could not be made, after one more try; null when there is one. */
+    /**
+     * Returns the failure of the last preparation, or null if there was none. If the disk was full,
+     * retries once first.
+     */
     StorageException failureAfterRetry() {
         synchronized (this) {
             if (!(failure instanceof StorageException.NoSpaceException)) return failure;
@@ -88,7 +93,9 @@ final class SegmentPreallocator {
         }
     }
 
-    /** The next segment, of at least this size; waits for one that is being made. */
+    /**
+     * Returns the next segment, of at least {@code minBytes}. Blocks while it is being prepared.
+     */
     WalSegment take(long minBytes) throws IOException {
         WalSegment tooSmall;
         long id;
@@ -105,9 +112,10 @@ final class SegmentPreallocator {
                 return prepared;
             }
             tooSmall = prepared;
-            // The prepared one has a lower id, and whatever is prepared from now on a higher one.
+            // Keep IDs ascending: above the discarded segment, and below any that is prepared
+            // later.
             id = nextId++;
-            // Rounded up, so that a little more of the next group fits too.
+            // Round up to a multiple of 4 KiB, which leaves some space for the next group.
             bytes = Math.max(nextBytes, minBytes + 4095 & ~4095L);
             growAfter(bytes);
         }
@@ -119,7 +127,7 @@ final class SegmentPreallocator {
         nextBytes = Math.min(segmentBytes, Math.max(nextBytes, bytes * GROWTH_FACTOR));
     }
 
-    /** A file of the log that is needed no more; its content is void. */
+    /** Asynchronously recycles or deletes a segment whose content is no longer needed. */
     void release(WalSegment segment) {
         thread.execute(() -> {
             try {
@@ -131,7 +139,7 @@ final class SegmentPreallocator {
         });
     }
 
-    /** Bytes of the files that wait for use. */
+    /** Returns the total size of the prepared and spare files. */
     synchronized long idleBytes() {
         return idleBytes;
     }
@@ -162,10 +170,10 @@ final class SegmentPreallocator {
         } catch (StorageException e) {
             error = e;
         } catch (RuntimeException | Error e) {
-            // A thread that waits for the segment must not wait for ever.
+            // Record any failure, or a thread in take() would wait forever.
             error = new StorageException.FatalException("cannot prepare a log segment: " + e, e);
         }
-        // First, so that threads that are told of it here find the log ended.
+        // Report first, so that the log has already failed when waiting threads see the error.
         if (error instanceof StorageException.FatalException) failureHandler.accept(error);
         synchronized (this) {
             next = created;
@@ -176,7 +184,10 @@ final class SegmentPreallocator {
         }
     }
 
-    /** A spare that is large enough, or null; those that the log has outgrown are given up. */
+    /**
+     * Returns a spare that is large enough, or null. Smaller spares are moved to {@code tooSmall}
+     * for deletion.
+     */
     private Spare pollSpare(List<Spare> tooSmall) {
         for (Spare spare = spares.poll(); spare != null; spare = spares.poll()) {
             idleBytes -= spare.bytes;
@@ -194,7 +205,7 @@ final class SegmentPreallocator {
         }
     }
 
-    private WalSegment allocate(long id, long bytes, Spare spare) {
+    private WalSegment allocate(long id, long bytes, @Nullable Spare spare) {
         Path path = directory.resolve(WalSegment.fileName(id));
         try {
             if (spare != null) io.rename(spare.path, path);

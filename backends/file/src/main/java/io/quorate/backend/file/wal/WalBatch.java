@@ -4,23 +4,28 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** One append or one control record on its way to disk. */
+/**
+ * An atomic batch that is waiting to be written to the WAL: either one append or one control
+ * record.
+ */
 final class WalBatch {
     private static final long[] NO_VALUES = {};
 
     final List<LogEntry> entries;
-    final HardState hardState; // or null
-    final byte controlKind; // or 0
+    final @Nullable HardState hardState; // null if unchanged
+    final byte controlKind; // 0 for an append
     final long[] controlValues;
     final long bytes;
     final UndoState undoState;
-    final LogIndex.Suffix replaced; // or null
+    final LogIndex.@Nullable Suffix replaced; // null if no entries are replaced
     final CompletableFuture<Void> future = new CompletableFuture<>();
 
-    /** What the log said before, to take the unit back. */
+    /** The state of the log before this batch, used for rollback. */
     record UndoState(LogIndex index, HardState hardState, LogIdentity identity) {}
 
     private WalBatch(
@@ -41,14 +46,16 @@ final class WalBatch {
     }
 
     /**
-     * @param bytes of {@link #bytes(List, HardState)}
+     * Creates the batch for an append.
+     *
+     * @param bytes the result of {@link #bytes(List, HardState)}
      */
     static WalBatch append(
             List<LogEntry> entries,
-            HardState hardState,
+            @Nullable HardState hardState,
             long bytes,
             UndoState undoState,
-            LogIndex.Suffix replaced) {
+            LogIndex.@Nullable Suffix replaced) {
         return new WalBatch(entries, hardState, (byte) 0, NO_VALUES, bytes, undoState, replaced);
     }
 
@@ -57,8 +64,8 @@ final class WalBatch {
         return new WalBatch(List.of(), null, kind, values, bytes, undoState, null);
     }
 
-    /** Bytes in the file. */
-    static long bytes(List<LogEntry> entries, HardState hardState) {
+    /** Returns the on-disk size of an append. */
+    static long bytes(List<LogEntry> entries, @Nullable HardState hardState) {
         long sum = hardState == null ? 0 : WalFormat.controlBytes(3);
         for (LogEntry entry : entries) {
             sum += WalFormat.recordBytes((long) WalFormat.ENTRY_PREFIX_BYTES + entry.data().length);
@@ -66,7 +73,7 @@ final class WalBatch {
         return sum;
     }
 
-    /** Whether entries that are durable without it may no longer be there after it. */
+    /** Returns whether this batch removes existing entries, and so may lower the durable index. */
     boolean truncatesLog() {
         return replaced != null || controlKind == WalFormat.RESET;
     }

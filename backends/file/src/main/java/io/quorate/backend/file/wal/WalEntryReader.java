@@ -7,16 +7,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Reads entries back from their segments, neighbours in one go. */
+/** Reads entries from WAL segments, coalescing adjacent entries into one read. */
 final class WalEntryReader {
     private static final int MAX_RUN_BYTES = 4 << 20;
 
-    /** Records between two entries that are cheaper to read over than to seek past. */
+    /** Largest gap between two entries that is cheaper to read through than to skip. */
     private static final int MAX_GAP_BYTES = 1 << 10;
 
     private WalEntryReader() {}
 
-    /** Where an entry must be read from, and for which position of the answer. */
+    /** The file location of an entry, and its index in the result list. */
     record EntryLocation(
             long index,
             long term,
@@ -41,9 +41,10 @@ final class WalEntryReader {
     }
 
     /**
-     * Sets the entries at the positions that the places name.
+     * Reads the entries at the given locations and stores each at its result index in {@code
+     * entries}.
      *
-     * @throws StorageException.CorruptionException for a record that is not what was written
+     * @throws StorageException.CorruptionException if a record is corrupt
      */
     static void read(List<EntryLocation> locations, List<LogEntry> entries) {
         for (int i = 0; i < locations.size(); ) {
@@ -89,11 +90,11 @@ final class WalEntryReader {
         if (!valid) {
             throw new StorageException.CorruptionException(
                     location.segment.path
+                            + " has a corrupt record for entry "
+                            + location.index
                             + " at offset "
                             + location.offset
-                            + " does not hold entry "
-                            + location.index
-                            + " as it was written; restore this member from its peers",
+                            + "; restore this member from its peers",
                     null);
         }
         return new LogEntry(

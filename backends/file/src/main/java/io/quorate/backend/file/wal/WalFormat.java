@@ -3,54 +3,65 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Records of a log segment, big-endian, each starting at a multiple of 8:
+ * The WAL record format. Records are big-endian and aligned to 8 bytes:
  *
  * <pre>
- *  0 length  u32  bytes of payload, above 0
- *  4 crc     u32  CRC32C of offset in the file (u32), length, bytes 8..31, payload
- *  8 segment u64  id of the segment: bytes that a recycled file kept from before do not match
- * 16 group   u62  number of the force that the record waited for, and two flags:
- *                 bit 1 last record of its group, bit 0 last record of its unit
- * 24 index   u64  index of an entry, else 0
- * 32 payload      byte 0 is the kind; an entry has its type in byte 1, its term at 8, data at 16;
- *                 the others hold long values from 8 on
+ *  0 length  u32  payload length, greater than 0
+ *  4 crc     u32  CRC32C of the file offset (u32), the length, bytes 8..31 and the payload
+ *  8 segment u64  segment ID, which invalidates stale records in a recycled file
+ * 16 group   u62  group number, followed by two flags:
+ *                 bit 1: last record of its group; bit 0: last record of its batch
+ * 24 index   u64  log index of an entry, otherwise 0
+ * 32 payload      byte 0 is the record kind. An entry has its type at 1, its term at 8
+ *                 and its data at 16. Other records have u64 values from 8 onward.
  * </pre>
  *
- * A <em>unit</em> is what one append call gave: all or nothing. A <em>group</em> is the units that
- * one write and one force carried; group g+1 is written only after the force of g came back. Hence
- * the rule of recovery, checked by a model: behind the first bad record of group g only records of
- * g may be whole (their sectors happened to survive a power cut); a whole record of a later group
- * proves that the bad bytes had once been forced, so they are damage, not a torn write.
+ * <p>A <em>batch</em> is the records of one append call, and is atomic. A <em>group</em> is the
+ * batches that share one write and one fsync. Group g+1 is written only after the fsync of group g
+ * has returned.
+ *
+ * <p>This gives the recovery rule, which has been model-checked. After the first invalid record of
+ * group g, intact records of g may follow, because their sectors can survive a power loss
+ * independently. An intact record of a later group proves that the invalid bytes had been synced,
+ * so they are corruption and not a torn write.
  */
 final class WalFormat {
     static final int HEADER_BYTES = 32;
     static final int ENTRY_PREFIX_BYTES = 16;
     private static final int MAX_LONGS = 12;
 
-    // Kinds of records.
+    // Record kinds.
     static final byte ENTRY = 1;
     static final byte HARD_STATE = 2;
     static final byte IDENTITY = 3;
 
-    /** All entries up to here may be forgotten: index, term. */
+    /** Compaction up to an entry. The values are its index and term. */
     static final byte BASE = 4;
 
-    /** The log is empty and starts after: index, term. */
+    /** Discards all entries. The values are the new base index and term. */
     static final byte RESET = 5;
 
-    /** First record of a segment: what must be known without the segments before. */
+    /**
+     * The first record of a segment. It holds the state needed to read the segment without its
+     * predecessors.
+     */
     static final byte SEGMENT_HEADER = 6;
 
-    /** Group numbers jump to this record's: what was torn or refused before is void. */
+    /**
+     * Skips ahead to this record's group number, which invalidates the remains of a torn or failed
+     * group.
+     */
     static final byte RESUME = 7;
 
     private WalFormat() {}
 
-    /** Bytes that a record with this payload takes in the file. */
+    /** Returns the on-disk size of a record with the given payload size. */
     static long recordBytes(long payloadBytes) {
         return HEADER_BYTES + (payloadBytes + 7 & ~7L);
     }
@@ -59,22 +70,22 @@ final class WalFormat {
         return (int) recordBytes(8L + 8L * longs);
     }
 
-    /** Bytes of a {@link #SEGMENT_HEADER} record. */
+    /** Size of a {@link #SEGMENT_HEADER} record. */
     static final int SEGMENT_HEADER_BYTES = controlBytes(11);
 
     /**
-     * What the first record of a segment says.
+     * The content of a segment's header record.
      *
-     * @param previousId the segment before, 0 for none
-     * @param previousEnd offset in it after its last record
-     * @param lastIndex index of the last entry before this segment
-     * @param identity null before it is given
+     * @param previousId the ID of the previous segment, or 0 if there is none
+     * @param previousEnd the offset after the last record of the previous segment
+     * @param lastIndex the index of the last entry before this segment
+     * @param identity null if the log is not initialized yet
      */
     record SegmentHeader(
             long previousId,
             long previousEnd,
             long lastIndex,
-            LogIdentity identity,
+            @Nullable LogIdentity identity,
             HardState hardState,
             long baseIndex,
             long baseTerm) {
@@ -107,7 +118,7 @@ final class WalFormat {
         }
     }
 
-    /** Writes an entry at the buffer's position, which advances. */
+    /** Writes an entry record at the buffer's position and advances the position. */
     static void putEntry(
             ByteBuffer buffer,
             long fileOffset,
@@ -124,7 +135,7 @@ final class WalFormat {
         padAndChecksum(buffer, start, fileOffset, length);
     }
 
-    /** Writes a record of long values at the buffer's position, which advances. */
+    /** Writes a control record at the buffer's position and advances the position. */
     static void putControl(
             ByteBuffer buffer,
             long fileOffset,
@@ -151,9 +162,9 @@ final class WalFormat {
     }
 
     /**
-     * Writes length and checksum of the record at {@code start}. What {@link #crc} covers stands in
-     * a row for a moment, and is summed in one go: adding the first eight bytes one by one took a
-     * third of the time to encode an entry.
+     * Writes the length and checksum of the record at {@code start}. The first eight bytes
+     * temporarily hold the file offset and length, so that the input of {@link #crc} is contiguous
+     * and needs one update call. Feeding them byte by byte took a third of the encoding time.
      */
     private static void writeChecksum(ByteBuffer buffer, int start, long fileOffset, int length) {
         int position = buffer.position();
@@ -166,10 +177,11 @@ final class WalFormat {
     }
 
     /**
-     * Whether a whole record of this segment starts here.
+     * Returns whether a complete record with a valid checksum and the given segment ID starts at
+     * {@code offset}.
      *
-     * @param buffer bytes of the file; the record is at {@code offset}
-     * @param fileOffset where in the file that is
+     * @param buffer part of a segment file
+     * @param fileOffset the position of the record in that file
      */
     static boolean isIntact(ByteBuffer buffer, int offset, long fileOffset, long segmentId) {
         if (buffer.limit() - offset < HEADER_BYTES || buffer.getLong(offset + 8) != segmentId) {
@@ -180,7 +192,10 @@ final class WalFormat {
         return crc(buffer, offset, fileOffset, length) == buffer.getInt(offset + 4);
     }
 
-    /** Whether a whole record has the payload that its kind needs, with log indexes in range. */
+    /**
+     * Returns whether an intact record has the payload that its kind requires, with log indexes in
+     * range.
+     */
     static boolean isWellFormed(ByteBuffer buffer, int offset) {
         int longs = buffer.getInt(offset) / Long.BYTES - 1;
         return switch (kind(buffer, offset)) {
@@ -198,7 +213,7 @@ final class WalFormat {
         return number >= 0 && number < Long.MAX_VALUE;
     }
 
-    /** Says of the record at {@code offset} that it is the last of its group. */
+    /** Sets the end-of-group flag of the record at {@code offset} and updates its checksum. */
     static void markEndOfGroup(ByteBuffer buffer, int offset, long fileOffset) {
         buffer.putLong(offset + 16, buffer.getLong(offset + 16) | 2);
         writeChecksum(buffer, offset, fileOffset, buffer.getInt(offset));

@@ -3,36 +3,40 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The units that one write and one force carry, encoded for their place in a segment as they come,
- * which is while the force before is under way. Guarded by the lock of the log until the writer
- * takes it; then it is the writer's until {@link #clear()}.
+ * The batches that share one write and one fsync (group commit). Each batch is encoded for its
+ * final file position as it arrives, while the previous fsync is in progress.
+ *
+ * <p>Guarded by the log's lock until the writer thread takes the group, and then confined to that
+ * thread until {@link #clear()}.
  */
 final class WalGroup {
     private static final int MAX_GROUP_BYTES = 8 << 20;
 
     private ByteBuffer buffer = ByteBuffer.allocateDirect(16 << 10);
     private List<WalBatch> batches = new ArrayList<>();
-    private WalSegment segment; // null while the place is not known
+    private @Nullable WalSegment segment; // null until the group has a file position
     private long start;
     private long number;
-    private int lastRecordOffset; // in the buffer
+    private int lastRecordOffset; // within the buffer
 
-    // Kept up to date by add, so that the writer need not look at each unit between two forces.
+    // Maintained by add(), so that the writer need not scan the batches between two fsyncs.
     private WalState logState;
-    private long maxIndex; // of the entries, since the last reset
+    private long maxIndex; // highest entry index since the last reset
     private boolean containsReset;
     private int truncations;
 
     /**
-     * Gives an empty group its place.
+     * Assigns a file position to an empty group.
      *
-     * @param start offset in the segment
-     * @param previousState what the units before say
+     * @param start the offset in the segment
+     * @param previousState the log state after all earlier batches
      */
     void open(WalSegment segment, long start, long number, WalState previousState) {
         this.segment = segment;
@@ -60,7 +64,7 @@ final class WalGroup {
         return start;
     }
 
-    /** Offset in the segment behind the last record. */
+    /** Returns the segment offset after the last record. */
     long end() {
         return start + buffer.position();
     }
@@ -73,30 +77,30 @@ final class WalGroup {
         return batches;
     }
 
-    /** What the units up to the end of this group say. */
+    /** Returns the log state after the last batch of this group. */
     WalState logState() {
         return logState;
     }
 
-    /** Units that {@link WalBatch#truncatesLog()}. */
+    /** Returns the number of batches for which {@link WalBatch#truncatesLog()} is true. */
     int truncations() {
         return truncations;
     }
 
-    /** After the force: tells the segments of the log, this group's among them. */
+    /** Updates the highest entry index of the log's segments, after this group has been synced. */
     void updateMaxIndexes(Iterable<WalSegment> segments) {
         if (containsReset) for (WalSegment other : segments) other.maxIndex = 0;
         segment.maxIndex = Math.max(segment.maxIndex, maxIndex);
     }
 
-    /** Bytes that are left in the segment; 0 while there is none. */
+    /** Returns the space left in the segment, or 0 if the group has no file position. */
     long segmentFreeBytes() {
         return isOpen() ? segment.bytes - end() : 0;
     }
 
     /**
-     * Whether a unit of so many bytes fits the segment, the size that a force should have, and the
-     * memory that there is.
+     * Returns whether a batch of this size fits the segment, the group size limit and the available
+     * memory.
      */
     boolean canAdd(long bytes) {
         return isOpen()
@@ -110,13 +114,15 @@ final class WalGroup {
             reserve(bytes);
             return true;
         } catch (OutOfMemoryError e) {
-            // The writer tries again with the next group, and fails the log with what it gets.
+            // The writer retries with the next group, and fails the log if the allocation fails
+            // again.
             return false;
         }
     }
 
     /**
-     * Adds a unit that it {@link #canAdd} and tells the index where the entries are going to be.
+     * Encodes a batch that {@link #canAdd} accepted, and records the locations of its entries in
+     * the index.
      */
     void add(WalBatch batch, LogIndex index) {
         batches.add(batch);
@@ -159,21 +165,21 @@ final class WalGroup {
         WalFormat.putControl(buffer, end(), segment.id, flags, kind, values);
     }
 
-    /** Nothing comes any more: marks the last record as the last of its group. */
+    /** Marks the last record as the end of the group. No more batches may be added. */
     void seal() {
         WalFormat.markEndOfGroup(buffer, lastRecordOffset, start + lastRecordOffset);
     }
 
-    /** The encoded bytes, from {@link #start()} to {@link #end()}. */
+    /** Returns the encoded records, which belong at {@link #start()} in the segment. */
     ByteBuffer bytes() {
         return buffer.duplicate().flip();
     }
 
-    /** Forgets everything, its place too; the list of units stays with the thread that has it. */
+    /** Resets the group for reuse. A batch list returned earlier remains valid. */
     void clear() {
         batches = new ArrayList<>();
         segment = null;
-        // One huge entry must not hold on to the memory for good.
+        // Do not retain the memory of one huge entry forever.
         if (buffer.capacity() > 2 * MAX_GROUP_BYTES) {
             buffer = ByteBuffer.allocateDirect(MAX_GROUP_BYTES);
         }
@@ -181,9 +187,9 @@ final class WalGroup {
     }
 
     /**
-     * Makes room in memory for so many bytes more.
+     * Ensures buffer capacity for the given number of additional bytes.
      *
-     * @throws OutOfMemoryError and then nothing has changed
+     * @throws OutOfMemoryError if the allocation fails; the group is then unchanged
      */
     void reserve(long bytes) {
         long needed = buffer.position() + bytes;

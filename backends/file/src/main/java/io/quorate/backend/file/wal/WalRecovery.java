@@ -5,6 +5,8 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -15,19 +17,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the segments of a directory and says what the log is.
+ * Rebuilds the log from the segment files of a directory, and distinguishes torn writes from
+ * corruption.
  *
  * <ol>
- *   <li>The <em>tip</em> is the segment with the highest id whose first record is whole. Its first
- *       group was written only after everything before had been forced.
- *   <li>The tip must not be older or shorter than the segment that the {@link WalHeadMarker} names.
- *   <li>The <em>chain</em> goes back from the tip by the previous-segment ids. What is not in the
- *       chain is spare: released by a compaction, or prepared and never used.
- *   <li>A segment before the tip must be whole up to the end that its successor names.
- *   <li>The tip is whole up to its longest valid run, cut to whole units. A whole record of a later
- *       group behind that is {@link StorageException.CorruptionException} (see {@link WalFormat});
- *       else the rest is a torn tail of writes that nobody was told about.
- *   <li>The tip must be whole at least up to the {@link WalWatermark}.
+ *   <li>The <em>newest</em> segment is the one with the highest ID whose header record is intact.
+ *       That header was written only after everything before it had been synced.
+ *   <li>The newest segment must not be older or shorter than the {@link WalHeadMarker} says.
+ *   <li>The <em>chain</em> is found by following the previous-segment IDs from the newest segment.
+ *       Other segments are unused: they were released by a compaction, or preallocated and never
+ *       written.
+ *   <li>Every older segment in the chain must be intact up to the end offset in its successor's
+ *       header.
+ *   <li>The newest segment is replayed up to the last complete batch before the first invalid
+ *       record. If an intact record of a later group follows, the result is {@link
+ *       StorageException.CorruptionException} (see {@link WalFormat}). Otherwise the remainder is a
+ *       torn tail of unacknowledged writes.
+ *   <li>The newest segment must be intact at least up to the {@link WalWatermark}.
  * </ol>
  */
 final class WalRecovery {
@@ -42,7 +48,7 @@ final class WalRecovery {
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
-    // The last record of the run.
+    // State as of the last replayed record.
     private long group;
     private boolean groupEnded = true;
     private int end;
@@ -51,14 +57,14 @@ final class WalRecovery {
     private ByteBuffer buffer = ByteBuffer.allocate(0);
 
     /**
-     * What was found.
+     * The recovered log.
      *
      * @param chain the segments of the log, oldest first; empty for a new log
-     * @param unused segments that hold nothing of the log
-     * @param end offset in the last segment where to go on
-     * @param group number of the last group accepted, 0 for none
-     * @param mustResume whether a {@link WalFormat#RESUME} record has to void a torn tail first
-     * @param highestGroup the highest group number seen anywhere
+     * @param unused the segments that are not part of the log
+     * @param end the offset in the last segment at which to append
+     * @param group the number of the last accepted group, or 0 if there is none
+     * @param mustResume whether a {@link WalFormat#RESUME} record must first invalidate a torn tail
+     * @param highestGroup the highest group number in any intact record
      */
     record Result(
             List<WalSegment> chain,
@@ -78,7 +84,8 @@ final class WalRecovery {
         index = new LogIndex(maxCacheBytes, 0, 0);
     }
 
-    static Result recover(FileIo io, Path directory, WalHeadMarker head, long maxCacheBytes)
+    static Result recover(
+            FileIo io, Path directory, @Nullable WalHeadMarker head, long maxCacheBytes)
             throws IOException {
         WalRecovery recovery = new WalRecovery(io, directory, maxCacheBytes);
         boolean done = false;
@@ -91,7 +98,7 @@ final class WalRecovery {
         }
     }
 
-    private Result run(WalHeadMarker head) throws IOException {
+    private Result run(@Nullable WalHeadMarker head) throws IOException {
         findChain();
         if (head != null) requireHead(head);
         for (int i = 0; i < chain.size(); i++) {
@@ -134,14 +141,18 @@ final class WalRecovery {
         for (WalSegment current = newest; current != null; ) {
             chain.addFirst(current);
             unused.remove(current);
-            // Each segment is taken once, so a cycle ends the chain like a missing segment.
+            // Each segment is visited once, so a cycle ends the chain just as a missing segment
+            // does.
             byId.remove(current.id);
             current = byId.get(readHeader(current).previousId());
         }
         unused.sort(Comparator.comparingLong(segment -> segment.id));
     }
 
-    /** A newer tip is valid: the log crashed before it renamed the marker, and wrote no unit. */
+    /**
+     * Verifies the newest segment against the head marker. A segment newer than the marker is
+     * valid: the process crashed before renaming the marker, and so before writing any batch.
+     */
     private void requireHead(WalHeadMarker head) throws IOException {
         long newestId = chain.isEmpty() ? 0 : chain.getLast().id;
         long newestBytes = chain.isEmpty() ? 0 : chain.getLast().bytes;
@@ -158,7 +169,7 @@ final class WalRecovery {
                                         + " of "
                                         + head.segmentBytes()
                                         + " bytes"
-                                : "is damaged at offset 0";
+                                : "has a corrupt header";
             }
         }
         throw new StorageException.CorruptionException(
@@ -169,7 +180,7 @@ final class WalRecovery {
                 null);
     }
 
-    /** The first record of a segment, or null when it is not whole. */
+    /** Returns the header record of a segment, or null if it is not intact. */
     private WalFormat.SegmentHeader readHeader(WalSegment segment) throws IOException {
         if (segment.bytes < WalFormat.SEGMENT_HEADER_BYTES) return null;
         ByteBuffer first = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
@@ -191,13 +202,12 @@ final class WalRecovery {
     private void replaySealed(WalSegment segment, boolean first, WalFormat.SegmentHeader next) {
         long expected = next.previousEnd();
         if (next.previousId() != segment.id || expected < 0 || expected > buffer.limit()) {
-            throw corrupt(segment, 0, "does not fit its successor", null);
+            throw corrupt(segment, 0, "does not match the header of the next segment", null);
         }
         buffer.limit((int) expected);
         int validEnd = replay(segment, first);
         if (validEnd != expected || end != expected) {
-            throw corrupt(
-                    segment, validEnd, "is damaged: whole records follow in later segments", null);
+            throw corrupt(segment, validEnd, "is corrupt: later segments have valid records", null);
         }
     }
 
@@ -207,11 +217,15 @@ final class WalRecovery {
         requireNoLaterGroup(segment, validEnd);
         long synced = WalWatermark.read(io, directory, segment.id);
         if (end < synced) {
-            throw corrupt(segment, validEnd, "is damaged: it was synced up to " + synced, null);
+            throw corrupt(
+                    segment, validEnd, "is corrupt: it was synced up to offset " + synced, null);
         }
     }
 
-    /** A segment outside the chain must not hold what was written after the chain's end. */
+    /**
+     * Verifies that a segment outside the chain has no records that were written after the end of
+     * the chain.
+     */
     private void checkUnused(WalSegment segment) throws IOException {
         WalSegment newest = chain.isEmpty() ? null : chain.getLast();
         if (newest != null && segment.id < newest.id) return;
@@ -228,7 +242,8 @@ final class WalRecovery {
                 throw corrupt(
                         segment,
                         from,
-                        "is damaged: a whole record that was written later follows at " + offset,
+                        "is corrupt: a valid record that was written later follows at offset "
+                                + offset,
                         null);
             }
             hasTornTail = true;
@@ -236,7 +251,10 @@ final class WalRecovery {
         }
     }
 
-    /** Takes the whole units from the start of the buffer; returns the end of the valid run. */
+    /**
+     * Replays the complete batches in the buffer, and returns the offset of the first invalid
+     * record.
+     */
     private int replay(WalSegment segment, boolean first) {
         int offset = 0;
         int batchStart = 0;
@@ -303,7 +321,8 @@ final class WalRecovery {
                     null);
         }
         if (entryIndex <= index.baseIndex()) {
-            // Replaces entries of segments that are gone: all of those are below the base by now.
+            // This entry replaces entries in deleted segments, all of which have since been
+            // compacted.
             index = new LogIndex(maxCacheBytes, entryIndex - 1, 0);
         } else if (index.contains(entryIndex)) {
             index.truncateSuffix(entryIndex);
@@ -334,7 +353,10 @@ final class WalRecovery {
             throw corrupt(
                     segment,
                     offset,
-                    "follows entry " + header.lastIndex() + ", not " + index.lastIndex(),
+                    "has a header that follows entry "
+                            + header.lastIndex()
+                            + ", expected "
+                            + index.lastIndex(),
                     null);
         }
     }
@@ -346,15 +368,17 @@ final class WalRecovery {
         if (index.contains(newIndex)) index.truncatePrefix(newIndex);
     }
 
-    /** Cuts the entries to what lies above the base, which must leave no gap. */
+    /**
+     * Discards the entries up to the base index, and verifies that no entries are missing after it.
+     */
     private void applyBase() {
         if (index.contains(baseIndex)) index.truncatePrefix(baseIndex);
         if (index.baseIndex() != baseIndex) {
             throw new StorageException.CorruptionException(
                     directory
-                            + " lacks a segment: the log starts after "
+                            + " is missing a segment: the log starts after index "
                             + baseIndex
-                            + " but the files after "
+                            + ", but the files start after index "
                             + index.baseIndex()
                             + "; restore this member from its peers or from a backup",
                     null);
@@ -386,7 +410,10 @@ final class WalRecovery {
         for (WalSegment segment : unused) closeQuietly(segment);
     }
 
-    /** The failure that ended the recovery is thrown; that of a close adds nothing. */
+    /**
+     * Logs a failure to close instead of throwing it, so that it does not mask the recovery
+     * failure.
+     */
     private static void closeQuietly(WalSegment segment) {
         try {
             segment.close();

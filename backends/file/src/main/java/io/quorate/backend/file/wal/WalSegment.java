@@ -3,14 +3,16 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * One file of the log. The writer thread alone writes; readers use a channel of their own, which an
- * interrupt cannot break for the writer. A segment that is read is not recycled: see {@link
- * #retain()}.
+ * A WAL segment file. Only the writer thread writes to it. Readers use a separate channel, so that
+ * interrupting a reader cannot close the writer's channel. A segment is not recycled while it is
+ * being read; see {@link #retain()}.
  */
 final class WalSegment {
     private final FileIo io;
@@ -18,12 +20,12 @@ final class WalSegment {
     final long id;
     final long bytes;
     private final FileIo.Channel writeChannel;
-    // Guarded by the lock of the log.
+    // The highest entry index in this segment. Guarded by the log's lock.
     long maxIndex;
     // The following are guarded by this.
-    private FileIo.Channel readChannel;
+    private FileIo.@Nullable Channel readChannel;
     private int readers;
-    private Runnable onLastRelease;
+    private @Nullable Runnable onLastRelease;
 
     WalSegment(FileIo io, Path path, long id) throws IOException {
         this.io = io;
@@ -37,7 +39,7 @@ final class WalSegment {
         return "%016x.wal".formatted(id);
     }
 
-    /** The id in a file name, or 0 when it is not a segment's. */
+    /** Returns the segment ID in a file name, or 0 if the file is not a segment. */
     static long parseId(Path path) {
         String name = path.getFileName().toString();
         return name.matches("[0-9a-f]{16}\\.wal") ? Long.parseUnsignedLong(name, 0, 16, 16) : 0;
@@ -51,7 +53,7 @@ final class WalSegment {
         writeChannel.sync(false);
     }
 
-    /** Keeps the file from being recycled until {@link #release()}. */
+    /** Prevents the file from being recycled until {@link #release()} is called. */
     synchronized void retain() {
         readers++;
     }
@@ -66,7 +68,7 @@ final class WalSegment {
         if (action != null) action.run();
     }
 
-    /** Runs this once nobody reads, which may be at once. */
+    /** Runs the action as soon as the segment has no readers, which may be immediately. */
     void runWhenUnreferenced(Runnable action) {
         synchronized (this) {
             if (readers > 0) {
@@ -77,14 +79,14 @@ final class WalSegment {
         action.run();
     }
 
-    /** Fills the buffer from the file. */
+    /** Fills the buffer from the given file offset. */
     void readFully(ByteBuffer target, long offset) throws IOException {
         FileIo.Channel channel = readChannel();
         while (target.hasRemaining()) {
             int count = channel.read(target, offset);
             if (count < 0) {
                 throw new StorageException.CorruptionException(
-                        path + " ends at " + offset + " where the log needs more", null);
+                        path + " is truncated at offset " + offset, null);
             }
             offset += count;
         }

@@ -3,10 +3,10 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.plugin.Settings;
 
 /**
- * Settings of the raft log; README.md explains them.
+ * The settings of the Raft log, which are documented in the module's README.
  *
- * @param segmentBytes size of one segment file
- * @param cacheBytes payload of recent entries kept in the heap
+ * @param segmentBytes the size of a segment file
+ * @param cacheBytes the total payload size of the recent entries that are cached on the heap
  */
 record WalSettings(long segmentBytes, long cacheBytes) {
     static WalSettings of(Settings settings) {

@@ -4,8 +4,9 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 
 /**
- * What the units up to some point say. With this a segment starts, so that it can be read without
- * the segments before it. Guarded as the group that it belongs to.
+ * The state of the log after a sequence of batches. It is written to each segment header, so that a
+ * segment can be read without its predecessors. Guarded in the same way as the {@link WalGroup}
+ * that owns it.
  */
 final class WalState {
     private long lastIndex;
@@ -60,9 +61,9 @@ final class WalState {
     }
 
     /**
-     * The first record of a segment that starts here.
+     * Returns the header of a segment that starts at this state.
      *
-     * @param previousId 0 for none
+     * @param previousId the ID of the previous segment, or 0 if there is none
      */
     WalFormat.SegmentHeader toSegmentHeader(long previousId, long previousEnd) {
         return new WalFormat.SegmentHeader(

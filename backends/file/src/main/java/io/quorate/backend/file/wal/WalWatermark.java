@@ -2,6 +2,8 @@ package io.quorate.backend.file.wal;
 
 import io.quorate.spi.storage.FileIo;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -24,7 +26,7 @@ final class WalWatermark implements AutoCloseable {
     private final FileIo io;
     private final Path path;
     private final ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
-    private FileIo.Channel file; // null before the first write
+    private FileIo.@Nullable Channel file; // null before the first write
 
     WalWatermark(FileIo io, Path directory) {
         this.io = io;

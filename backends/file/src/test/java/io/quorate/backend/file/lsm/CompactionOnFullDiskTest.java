@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
-/** A merge that found the disk full comes later, by itself. */
+/** Verifies that an SSTable compaction that lacks disk space is retried automatically. */
 class CompactionOnFullDiskTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
     private static final int VALUE_BYTES = 100_000;
@@ -37,16 +37,16 @@ class CompactionOnFullDiskTest {
     @Test
     void deferredCompactionRunsAfterSpaceIsFreed() {
         StateStore store = new FileStorageProvider().openState(env);
-        // A table of its own for each commit, and never room for two of them more.
+        // Each commit flushes one SSTable, and there is never enough space to compact two.
         while (tableCount() < 2 * MAX_TABLES) commitWithSpaceForOneTable(store);
         disk.setCapacity(Long.MAX_VALUE);
-        // The merge follows in the background.
+        // The compaction runs in the background.
         long remaining = tableCount();
         while (remaining > MAX_TABLES + 1 && System.nanoTime() < deadline) {
             sync(store);
             remaining = tableCount();
         }
-        assertTrue(remaining <= MAX_TABLES + 1, remaining + " tables were left");
+        assertTrue(remaining <= MAX_TABLES + 1, remaining + " SSTables remain");
         store.close();
         assertEquals(List.of(), env.reportedFailures());
     }
@@ -71,7 +71,7 @@ class CompactionOnFullDiskTest {
         sync(store);
     }
 
-    /** A merge may have the room for a moment; then the flush is tried again. */
+    /** Syncs with retries, because a compaction may temporarily occupy the free space. */
     private void sync(StateStore store) {
         while (true) {
             try {

@@ -25,7 +25,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
-/** Nobody waits for the thread that rewrites the tables. */
+/** Verifies that defragmentation blocks neither commits nor reads. */
 @Timeout(120)
 class DefragmentationTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
@@ -90,7 +90,7 @@ class DefragmentationTest {
         try {
             latch.await();
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this test but its time-out", e);
+            throw new AssertionError("interrupted by the test timeout", e);
         }
     }
 

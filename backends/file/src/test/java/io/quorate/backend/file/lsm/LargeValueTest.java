@@ -30,7 +30,10 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Long values are apart from their keys: a member's start reads the keys of its rows alone. */
+/**
+ * Tests the storage of large values in overflow blocks, which lets a starting member scan its keys
+ * without reading the values.
+ */
 class LargeValueTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
     private static final int RECORDS = 3000;
@@ -124,7 +127,7 @@ class LargeValueTest {
         assertTrue(exception.getMessage().contains("written in format 1"), exception.getMessage());
     }
 
-    /** A file system that counts what is read of files, or reads nothing any more. */
+    /** A file system that counts the bytes read, and fails reads on demand. */
     private record CountingFileIo(FileIo io, AtomicLong read, AtomicBoolean failReads)
             implements FileIo {
         @Override

@@ -34,7 +34,10 @@ final class SsTableCompactionTest {
                         new long[] {1, 2, 3, 40, 500, 600, 700}, MAX_TABLES));
     }
 
-    /** Each byte was written once by a flush; merges may write it some times more, not hundreds. */
+    /**
+     * Each flush writes one byte. Compactions may rewrite it several times, but not hundreds of
+     * times.
+     */
     @Test
     void writeAmplificationIsLogarithmic() {
         int flushes = 10_000;
@@ -53,6 +56,8 @@ final class SsTableCompactionTest {
             compactedBytes += bytes;
             assertTrue(tables.size() <= MAX_TABLES, tables::toString);
         }
-        assertTrue(compactedBytes < 12L * flushes, compactedBytes + " written for " + flushes);
+        assertTrue(
+                compactedBytes < 12L * flushes,
+                compactedBytes + " bytes compacted for " + flushes + " bytes flushed");
     }
 }

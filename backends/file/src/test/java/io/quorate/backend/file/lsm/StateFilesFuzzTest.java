@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
-/** Fuzz targets for the manifest and the table files, with checksums recomputed. */
+/**
+ * Fuzz targets for the manifest and the SSTable reader. Checksums are recomputed after mutation.
+ */
 class StateFilesFuzzTest {
     private static final Path DIRECTORY = Path.of("/state");
     private static final long ID = 1;
@@ -94,7 +96,9 @@ class StateFilesFuzzTest {
         return ends;
     }
 
-    /** Has several blocks, a long value, a tombstone and a cleared keyspace. */
+    /**
+     * Returns an SSTable with several blocks, a large value, a tombstone and a cleared keyspace.
+     */
     private static byte[] validTable() throws IOException {
         var out = new ByteArrayOutputStream();
         var writer =

@@ -30,7 +30,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** How the segments of a log grow, and that a restart takes them as they are. */
+/** Tests the growth and recycling of WAL segments, including across restarts. */
 class SegmentPreallocatorTest {
     private static final Map<String, String> SETTINGS =
             Map.of("segment-bytes", "64KiB", "cache-bytes", "0");
@@ -145,7 +145,7 @@ class SegmentPreallocatorTest {
         return data;
     }
 
-    /** Sizes of the segments in the order of their ids. */
+    /** Returns the segment sizes in ID order. */
     private List<Long> sizes() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> WalSegment.parseId(file) > 0)

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The head marker and the switch to a new segment. */
+/** Tests the head marker and segment rollover. */
 class WalHeadMarkerTest {
     private static final Path DIRECTORY = Path.of("/log");
 
@@ -67,7 +67,7 @@ class WalHeadMarkerTest {
         assertTrue(message.contains("the newest segment of the Raft log, is missing"), message);
     }
 
-    /** An interrupted copy into a preallocated file leaves this. */
+    /** An interrupted copy into a preallocated file produces this kind of corruption. */
     @Test
     void syncedRecordsOverwrittenWithZerosAreCorruption() throws IOException {
         try (RaftLog log = open(disk)) {
@@ -91,7 +91,8 @@ class WalHeadMarkerTest {
         AtomicBoolean full = new AtomicBoolean();
         TestStorageEnv env =
                 TestStorageEnv.forDirectory(DIRECTORY).withFileIo(failingAfterWrites(full));
-        // Each large entry needs a segment. The failed one has the full size, so it is kept.
+        // Each large entry needs its own segment. The failed segment has the full size, so it is
+        // recycled instead of deleted.
         try (RaftLog log = new FileStorageProvider().openLog(env.with("segment-bytes", "64KiB"))) {
             append(log, 40_000);
             append(log, 40_000);

@@ -18,12 +18,12 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Founders meet in a folder that all of them see. It has a seat for each: a file that a member
- * takes by a hard link, which either comes with its whole content or fails because the seat is
- * taken.
+ * Discovers the initial cluster through a directory that all initial members share. The directory
+ * has one slot per member. A member claims a slot by creating a hard link, which atomically either
+ * publishes its complete content or fails because the slot is taken.
  */
 public final class DirectoryDiscovery implements DiscoveryProvider {
-    /** What users write on the command line. */
+    /** The plugin name that users pass on the command line. */
     static final String NAME = "folder";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -35,7 +35,7 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
 
     @Override
     public String description() {
-        return "founders that meet in a shared folder";
+        return "discovery through a shared directory";
     }
 
     @Override
@@ -55,10 +55,11 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
         long size = settings.getLong("size", 3, 1, 99);
         settings.rejectUnknown();
         if (path.isEmpty()) {
-            throw new IllegalArgumentException("give --discovery-setting " + NAME + ".path=FOLDER");
+            throw new IllegalArgumentException(
+                    "missing setting; pass --discovery-setting " + NAME + ".path=DIRECTORY");
         }
         List<Path> slots =
-                LongStream.range(0, size).mapToObj(i -> Path.of(path, "seat-" + i)).toList();
+                LongStream.range(0, size).mapToObj(i -> Path.of(path, "slot-" + i)).toList();
         String self =
                 env.peerUrls().stream()
                         .map(url -> env.name() + "=" + url)
@@ -73,19 +74,20 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
             return InitialCluster.parse(members.toString(), env.token());
         } catch (IOException e) {
             throw new DiscoveryException(
-                    "cannot meet in "
+                    "cannot use "
                             + path
-                            + " ("
+                            + " for discovery ("
                             + e
-                            + "); name a folder that all founders may write",
+                            + "); specify a directory that all initial members can write to",
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new DiscoveryException("interrupted while waiting for the other founders", e);
+            throw new DiscoveryException(
+                    "interrupted while waiting for the other initial members", e);
         }
     }
 
-    /** A member that asks again finds the seat that it has. */
+    /** Claims the first free slot. Idempotent: a member that retries finds its own slot. */
     private static void claimSlot(Path directory, List<Path> slots, String self)
             throws IOException {
         Path tempFile = Files.writeString(directory.resolve("draft-" + UUID.randomUUID()), self);
@@ -102,8 +104,9 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
             Files.delete(tempFile);
         }
         throw new DiscoveryException(
-                "all seats in "
+                "all slots in "
                         + directory
-                        + " are taken; join by etcdctl member add, or name an empty folder");
+                        + " are taken; join with etcdctl member add, or specify an empty"
+                        + " directory");
     }
 }

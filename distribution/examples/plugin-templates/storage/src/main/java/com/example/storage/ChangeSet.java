@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Operations and the position that they lead to: the content of one file. Its bytes are a CRC32C of
- * all that follows, index, term, and for each operation its kind, keyspace, and arrays behind their
- * lengths.
+ * A list of operations and the log position that they lead to; the content of one journal file. It
+ * is encoded as a CRC32C of the remaining bytes, the index, the term, and then each operation's
+ * kind, keyspace ID and length-prefixed arrays.
  */
 record ChangeSet(LogPosition applied, List<Op> ops) {
     private static final int PUT = 0;
@@ -53,7 +53,7 @@ record ChangeSet(LogPosition applied, List<Op> ops) {
         }
     }
 
-    /** Empty when the bytes are not what was written. */
+    /** Decodes a file, or returns empty if its checksum does not match. */
     static Optional<ChangeSet> decode(ByteBuffer in) {
         if (in.limit() <= Integer.BYTES || in.getInt() != checksum(in)) return Optional.empty();
         LogPosition applied = new LogPosition(in.getLong(), in.getLong());

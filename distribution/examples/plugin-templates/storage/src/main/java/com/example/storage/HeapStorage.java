@@ -7,9 +7,12 @@ import io.quorate.spi.storage.StorageProvider;
 
 import java.util.Set;
 
-/** A state that lives in the heap and is kept in files. The Raft log stays with another plugin. */
+/**
+ * Provides an in-memory state store that is persisted in a journal. Another plugin must provide the
+ * Raft log.
+ */
 public final class HeapStorage implements StorageProvider {
-    /** What users write on the command line. */
+    /** The plugin name that users pass on the command line. */
     static final String NAME = "skeleton";
 
     @Override
@@ -19,7 +22,7 @@ public final class HeapStorage implements StorageProvider {
 
     @Override
     public String description() {
-        return "state in the heap, kept in a journal";
+        return "in-memory state, persisted in a journal";
     }
 
     @Override
@@ -44,7 +47,7 @@ public final class HeapStorage implements StorageProvider {
 
     @Override
     public RaftLog openLog(StorageEnv env) {
-        throw new UnsupportedOperationException("plugin " + NAME + " holds no Raft log");
+        throw new UnsupportedOperationException("plugin " + NAME + " does not provide a Raft log");
     }
 
     @Override

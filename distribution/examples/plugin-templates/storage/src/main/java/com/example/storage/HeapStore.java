@@ -24,9 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The laws of {@link StateStore} over a {@link State} and its {@link Journal}. A lazy commit
- * changes the heap alone, since the Raft log can replay it; a forced one writes all since the last.
- * Writers hold the monitor, and readers take no lock.
+ * Implements the {@link StateStore} contract with a {@link State} and a {@link Journal}. A lazy
+ * commit changes only the heap, because the engine can replay it from the Raft log. A synced commit
+ * writes all changes since the previous sync. Writers synchronize on the store, and readers take no
+ * lock.
  */
 final class HeapStore implements StateStore {
     private static final FormatMarker FORMAT_MARKER =
@@ -55,7 +56,8 @@ final class HeapStore implements StateStore {
         this.journal = new Journal(env.io(), env.directory());
         try {
             runIo(() -> {
-                // The stamp comes last: where it exists, a missing journal is corruption.
+                // The format marker is written last, so if it exists, a missing journal means
+                // corruption.
                 if (FormatMarker.find(env.io(), env.directory()).isEmpty()) journal.create();
                 FORMAT_MARKER.verifyOrCreate(env.io(), env.directory());
                 DirectoryLock.recover(env.io(), env.directory());
@@ -68,7 +70,10 @@ final class HeapStore implements StateStore {
         }
     }
 
-    /** Works where no interrupt can close a file. Any error of the disk but a full one is final. */
+    /**
+     * Runs file I/O on a thread that is never interrupted. Any error other than a full disk fails
+     * the store permanently.
+     */
     private synchronized void runIo(IoAction action) {
         currentState();
         thread.call(() -> {
@@ -101,7 +106,8 @@ final class HeapStore implements StateStore {
     public synchronized CompletableFuture<Void> commit(
             WriteBatch batch, LogPosition position, Durability durability) {
         if (position.index() < applied().index()) {
-            throw new IllegalArgumentException("commit at " + position + " after " + applied());
+            throw new IllegalArgumentException(
+                    "cannot commit at " + position + ": already at " + applied());
         }
         state = state.with(new ChangeSet(position, batch.ops()));
         unwritten.addAll(batch.ops());
@@ -119,7 +125,7 @@ final class HeapStore implements StateStore {
         try {
             if (journal.bytes() > 2 * state.bytes() + SLACK_BYTES) defragment();
         } catch (StorageException.NoSpaceException e) {
-            // The commit is durable, and the next one tries again.
+            // The commit is durable, and the next sync retries the defragmentation.
         }
     }
 
@@ -165,7 +171,7 @@ final class HeapStore implements StateStore {
         currentState();
         SnapshotInstaller newInstaller = new Installer(position);
         if (installer.compareAndSet(null, newInstaller)) return newInstaller;
-        throw new IllegalStateException("another install is open; close it first");
+        throw new IllegalStateException("another snapshot installer is open; close it first");
     }
 
     @Override
@@ -176,7 +182,7 @@ final class HeapStore implements StateStore {
         DirectoryLock.release(lock);
     }
 
-    /** A whole state on its way in. */
+    /** Collects the records of a snapshot and then replaces the state with them. */
     private final class Installer implements SnapshotInstaller {
         private static final Comparator<Put> ORDER =
                 Comparator.comparingInt((Put record) -> record.keyspace().id())
@@ -199,7 +205,8 @@ final class HeapStore implements StateStore {
             requireOpen();
             Put record = new Put(keyspace, key, value);
             if (last != null && ORDER.compare(last, record) >= 0) {
-                throw new IllegalArgumentException("the rows of an install must ascend");
+                throw new IllegalArgumentException(
+                        "keyspace IDs and keys must be in ascending order");
             }
             records.ops().add(record);
             last = record;

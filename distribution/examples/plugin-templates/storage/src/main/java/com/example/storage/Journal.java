@@ -12,12 +12,16 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The files of a state, numbered without gaps: a base holds all rows, and each delta behind it what
- * has changed. A file is written as a draft, forced, and only then given its name; so after a crash
- * it is whole or not there, and a bad checksum always means damage. It counts once an empty marker
- * file, {@code N.head}, is renamed to its number, so the loss of the newest file is detected too.
- * Every access goes through {@link FileIo}, where the kit injects its faults. For one thread, but
- * for {@link #bytes}.
+ * The files that persist a state, numbered consecutively: a base file with all records, followed by
+ * delta files with later changes.
+ *
+ * <p>Each file is written under a temporary name, synced and then renamed. After a crash it is
+ * therefore either complete or absent, and a checksum mismatch always means corruption. A file is
+ * committed by renaming the empty marker file {@code N.head} to its number, so the loss of the
+ * newest file is detected too.
+ *
+ * <p>All I/O goes through {@link FileIo}, where the TCK injects faults. Not thread-safe, except for
+ * {@link #bytes}.
  */
 final class Journal {
     private static final String BASE = ".base";
@@ -29,7 +33,7 @@ final class Journal {
     private long lastNumber;
     private volatile long bytes;
 
-    /** A file that is on the disk and does not count yet. */
+    /** A synced temporary file that is not yet part of the journal. */
     record StagedFile(Path path, long bytes) {}
 
     Journal(FileIo io, Path directory) {
@@ -37,19 +41,19 @@ final class Journal {
         this.directory = directory;
     }
 
-    /** The size of the files that count. */
+    /** Returns the total size of the committed files. */
     long bytes() {
         return bytes;
     }
 
-    /** Creates the marker of an empty journal, unless the directory has files of a journal. */
+    /** Creates the marker of an empty journal, unless the directory already has journal files. */
     void create() throws IOException {
         if (head().isPresent() || !files().isEmpty()) return;
         io.open(directory.resolve(0 + HEAD), FileIo.Mode.CREATE_NEW).close();
         io.syncDirectory(directory);
     }
 
-    /** Reads the state that the files hold. */
+    /** Rebuilds the state from the files. */
     State replay() throws IOException {
         long head = head().orElseThrow(() -> corrupt(directory + " has no " + HEAD + " file"));
         List<Path> files = files().stream().filter(file -> number(file) <= head).toList();
@@ -63,7 +67,7 @@ final class Journal {
         long next = first;
         long total = 0;
         for (Path file : files) {
-            // A crash may have kept files from being deleted.
+            // A crash may have prevented the deletion of older files.
             if (number(file) < first) continue;
             if (number(file) != next++) throw corrupt("the file before " + file + " is missing");
             ByteBuffer content = read(file);
@@ -71,7 +75,7 @@ final class Journal {
             state =
                     state.with(
                             ChangeSet.decode(content)
-                                    .orElseThrow(() -> corrupt(file + " is damaged")));
+                                    .orElseThrow(() -> corrupt(file + " is corrupt")));
         }
         if (next <= head) throw corrupt("file " + head + " of " + directory + " is missing");
         lastNumber = head;
@@ -79,14 +83,14 @@ final class Journal {
         return state;
     }
 
-    /** Adds changes, durably. */
+    /** Appends a delta file, which is durable on return. */
     void append(ChangeSet changes) throws IOException {
         StagedFile staged = stage("delta", changes);
         publish(staged, DELTA);
         bytes += staged.bytes();
     }
 
-    /** Puts a whole state in the place of all files, durably. */
+    /** Replaces all files with a new base file. The change is durable on return. */
     void replace(StagedFile base) throws IOException {
         publish(base, BASE);
         bytes = base.bytes();
@@ -116,7 +120,7 @@ final class Journal {
     }
 
     private void publish(StagedFile staged, String suffix) throws IOException {
-        // A crash or a full disk may have left a file that the marker never reached.
+        // A crash or a full disk may have left a file that was never committed.
         for (Path file : files()) {
             if (number(file) > lastNumber) io.delete(file);
         }

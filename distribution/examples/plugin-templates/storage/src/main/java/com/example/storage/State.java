@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * All rows at one position. It never changes, so a view is a reference to one.
+ * All records as of one log position. Immutable, so a view is just a reference to an instance.
  *
- * @param trees by the id of their keyspace
- * @param bytes of all keys and values
+ * @param trees one tree per keyspace, by keyspace ID
+ * @param bytes the total size of all keys and values
  */
 record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long bytes) {
     static final State EMPTY = new State(LogPosition.NONE, Map.of(), 0);
@@ -27,7 +27,7 @@ record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long byt
         return trees.getOrDefault(keyspace.id(), ByteTree.empty());
     }
 
-    /** The state after some changes. */
+    /** Returns the state after applying the changes. */
     State with(ChangeSet changes) {
         Map<Integer, ByteTree.Editor<byte[]>> editors = new HashMap<>();
         Function<Keyspace, ByteTree.Editor<byte[]>> editorFor =
@@ -57,7 +57,7 @@ record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long byt
         return valueOrNull == null ? 0 : key.length + valueOrNull.length;
     }
 
-    /** The changes that make this state of an empty one. */
+    /** Returns the changes that rebuild this state from an empty one. */
     ChangeSet asChanges() {
         List<Op> puts = new ArrayList<>();
         trees.forEach((id, tree) -> {

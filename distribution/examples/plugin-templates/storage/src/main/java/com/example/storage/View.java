@@ -7,7 +7,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
 
-/** A look at one {@link State}. Any thread. */
+/** A read view of one {@link State}. Thread-safe. */
 final class View implements ReadView {
     private final State state;
     private volatile boolean closed;

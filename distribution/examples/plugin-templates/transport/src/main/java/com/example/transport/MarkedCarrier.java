@@ -12,7 +12,10 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.util.List;
 
-/** How bytes travel on a connection: here as they are, on sockets that are marked. */
+/**
+ * Defines how bytes are sent on a connection. This carrier sends them unchanged, and sets the DSCP
+ * value of the socket.
+ */
 record MarkedCarrier(int dscp) implements Carrier {
     @Override
     public String name() {
@@ -25,8 +28,8 @@ record MarkedCarrier(int dscp) implements Carrier {
     }
 
     /**
-     * The bytes are those of {@code tcp}. A carrier that changes them begins with a head of its
-     * own.
+     * The wire format is that of the {@code tcp} transport. A carrier that changes the format needs
+     * its own connection preface.
      */
     @Override
     public boolean matchesPrefix(byte[] head) {

@@ -7,9 +7,12 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.transport.common.framed.FramedTransport;
 
-/** Peers over TCP whose packets carry a DSCP mark, so that a busy network lets them go first. */
+/**
+ * A TCP peer transport that marks its packets with a DSCP value, so that a congested network
+ * prioritizes them.
+ */
 public final class MarkedTransport implements TransportProvider {
-    /** What users write on the command line. */
+    /** The plugin name that users pass on the command line. */
     static final String NAME = "marked";
 
     private static final int EXPEDITED_FORWARDING = 46;
@@ -21,7 +24,7 @@ public final class MarkedTransport implements TransportProvider {
 
     @Override
     public String description() {
-        return "sockets whose packets carry a DSCP mark";
+        return "TCP with DSCP-marked packets";
     }
 
     @Override

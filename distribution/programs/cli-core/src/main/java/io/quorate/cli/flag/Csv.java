@@ -5,11 +5,13 @@ import io.quorate.api.common.InvalidValueException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Texts with commas between them, as {@code encoding/csv} and so pflag reads them. */
+/**
+ * Parses comma-separated flag values as pflag does, using the rules of Go's {@code encoding/csv}.
+ */
 final class Csv {
     private Csv() {}
 
-    /** One record of comma separated values, a field may stand in double quotes. */
+    /** Parses one CSV record. Fields may be enclosed in double quotes. */
     static List<String> parse(String text) {
         List<String> fields = new ArrayList<>();
         if (text.isEmpty()) return fields;

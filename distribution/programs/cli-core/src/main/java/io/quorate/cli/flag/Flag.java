@@ -3,15 +3,15 @@ package io.quorate.cli.flag;
 import java.util.List;
 
 /**
- * A flag of a command.
+ * An immutable flag definition.
  *
- * @param name what stands after {@code --}
- * @param shorthand the letter after {@code -}, or an empty text
- * @param type what values it takes
- * @param defaultValue the value when it is not given, as its text
- * @param usage one line for the help
- * @param choices what the shell completes as its value; may be empty
- * @param hidden whether the help leaves it out
+ * @param name the long name, without {@code --}
+ * @param shorthand the short name, without {@code -}, or empty
+ * @param type the value type
+ * @param defaultValue the default value in command-line syntax
+ * @param usage the one-line help text
+ * @param choices the values that shell completion offers; may be empty
+ * @param hidden whether the help omits the flag
  */
 public record Flag(
         String name,
@@ -23,37 +23,37 @@ public record Flag(
         boolean hidden)
         implements FlagSpec {
 
-    /** A flag without a letter or choices. */
+    /** Creates a flag without a shorthand or choices. */
     public static Flag of(String name, FlagType type, String defaultValue, String usage) {
         return new Flag(name, "", type, defaultValue, usage, List.of(), false);
     }
 
-    /** A text that is empty when not given. */
+    /** Creates a string flag that defaults to the empty string. */
     public static Flag string(String name, String usage) {
         return of(name, FlagType.STRING, "", usage);
     }
 
-    /** A switch that is off when not given. */
+    /** Creates a boolean flag that defaults to false. */
     public static Flag bool(String name, String usage) {
         return of(name, FlagType.BOOL, "false", usage);
     }
 
-    /** A whole number that is 0 when not given. */
+    /** Creates an integer flag that defaults to 0. */
     public static Flag integer(String name, String usage) {
         return of(name, FlagType.INT, "0", usage);
     }
 
-    /** The same flag with a letter. */
+    /** Returns a copy with a short name. */
     public Flag withShorthand(String value) {
         return new Flag(name, value, type, defaultValue, usage, choices, hidden);
     }
 
-    /** The same flag with values for the shell to complete. */
+    /** Returns a copy with values for shell completion. */
     public Flag withChoices(String... values) {
         return new Flag(name, shorthand, type, defaultValue, usage, List.of(values), hidden);
     }
 
-    /** The same flag, left out of the help or shown. */
+    /** Returns a copy that is hidden from or shown in the help. */
     public Flag withHidden(boolean value) {
         return new Flag(name, shorthand, type, defaultValue, usage, choices, value);
     }

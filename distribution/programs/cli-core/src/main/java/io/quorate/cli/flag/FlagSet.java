@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The flags that a command takes, and how words become values: pflag's rules. {@code --name=value},
- * {@code --name value}, {@code -n value}, {@code -nvalue}, {@code -abc} for switches, flags and
- * arguments in any order, nothing after {@code --} is a flag.
+ * Parses arguments by the rules of Go's pflag: {@code --name=value}, {@code --name value}, {@code
+ * -n value}, {@code -nvalue}, and {@code -abc} for boolean flags. Flags and positional arguments
+ * may be mixed, and {@code --} ends the flags.
  */
 public final class FlagSet {
     private final Map<String, Flag> byName = new HashMap<>();
@@ -32,7 +32,7 @@ public final class FlagSet {
         return Optional.ofNullable(byShorthand.get(shorthand));
     }
 
-    /** Reads the words into values, on top of the initial ones. */
+    /** Parses the arguments. Flags that are not set keep their defaults. */
     public FlagValues parse(List<String> args) throws UsageException {
         FlagValues.Builder values = new FlagValues.Builder(byName.values());
         int index = 0;
@@ -115,7 +115,7 @@ public final class FlagSet {
         return "'" + ByteStrings.encodeUtf8(text.substring(0, 1)) + "'";
     }
 
-    /** The words that are neither flags nor their values, up to {@code --}. */
+    /** Returns the arguments before {@code --} that are neither flags nor flag values. */
     public List<String> positionalArgs(List<String> args) {
         List<String> positional = new ArrayList<>();
         int index = 0;
@@ -123,7 +123,7 @@ public final class FlagSet {
             String arg = args.get(index++);
             if (arg.equals("--")) break;
             if (consumesNextArg(arg)) {
-                // A last word is the flag's value, and nothing is left behind it.
+                // At most the flag's value remains.
                 if (args.size() - index <= 1) break;
                 index++;
             } else if (!arg.isEmpty() && !arg.startsWith("-")) {
@@ -133,7 +133,7 @@ public final class FlagSet {
         return positional;
     }
 
-    /** The words without the first {@code target} that is neither flag nor value. */
+    /** Returns the arguments without the first positional occurrence of {@code target}. */
     public List<String> removeFirstPositional(List<String> args, String target) {
         for (int index = 0; index < args.size(); index++) {
             String arg = args.get(index);
@@ -149,7 +149,10 @@ public final class FlagSet {
         return args;
     }
 
-    /** Unknown flags count as such that take a value. */
+    /**
+     * Returns whether the argument is a flag whose value is the next argument. Unknown flags are
+     * assumed to take a value.
+     */
     private boolean consumesNextArg(String arg) {
         if (!arg.startsWith("-") || arg.contains("=")) return false;
         if (arg.startsWith("--")) {

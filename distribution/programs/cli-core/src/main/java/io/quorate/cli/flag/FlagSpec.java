@@ -2,22 +2,22 @@ package io.quorate.cli.flag;
 
 import io.quorate.api.common.InvalidValueException;
 
-/** What reading words and variables takes to know of a flag. */
+/** The properties of a flag that the command-line and environment parsers need. */
 public interface FlagSpec {
-    /** Without dashes. */
+    /** Returns the flag's name without dashes. */
     String name();
 
-    /** Whether it may stand without a value, which then is {@code true}. */
+    /** Returns whether the flag may be given without a value, which means {@code true}. */
     boolean isBoolean();
 
     /**
-     * Accepts a value.
+     * Validates a value.
      *
-     * @throws InvalidValueException for a text that is none
+     * @throws InvalidValueException if the value is invalid
      */
     void validate(String text);
 
-    /** A text for it as messages and logs may have it: without a password. */
+    /** Returns a value with any password masked, for use in messages and logs. */
     default String redact(String text) {
         return text;
     }

@@ -4,15 +4,15 @@ import io.quorate.api.common.GoFormat;
 
 import java.util.List;
 
-/** What values a flag takes, in the text forms of Go's pflag. */
+/** The value types of flags, with the syntax of Go's pflag. */
 public enum FlagType {
     STRING("string"),
-    /** Needs no value: {@code --flag} says true. */
+    /** The value is optional: {@code --flag} means true. */
     BOOL(""),
     INT("int"),
     UINT("uint"),
     DURATION("duration"),
-    /** Texts with commas between them; a flag given again adds to them. */
+    /** A comma-separated list. Repeating the flag appends to it. */
     STRINGS("strings");
 
     private final String placeholder;
@@ -21,12 +21,15 @@ public enum FlagType {
         this.placeholder = placeholder;
     }
 
-    /** The word for a value in the help; empty where none is needed. */
+    /** Returns the value placeholder for the help, or empty if the flag needs no value. */
     public String placeholder() {
         return placeholder;
     }
 
-    /** The text as it is kept and printed: {@code 0x10} becomes 16, {@code 60s} becomes 1m0s. */
+    /**
+     * Validates a value and returns its canonical form: {@code 0x10} becomes 16, and {@code 60s}
+     * becomes 1m0s.
+     */
     String canonicalize(String text) {
         return switch (this) {
             case STRING -> text;

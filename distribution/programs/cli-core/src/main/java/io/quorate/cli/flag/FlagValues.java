@@ -3,6 +3,8 @@ package io.quorate.cli.flag;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -10,7 +12,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The values of a command's flags, given or initial, and its arguments. */
+/**
+ * The parsed flag values and positional arguments of a command. Immutable. The getters throw {@link
+ * IllegalArgumentException} for a flag that is not defined.
+ */
 public final class FlagValues {
     private final Map<String, Value> values;
     private final List<String> arguments;
@@ -22,35 +27,40 @@ public final class FlagValues {
         this.arguments = arguments;
     }
 
-    /** Reads words by themselves, without a command. */
+    /** Parses arguments against a list of flags, without a command tree. */
     public static FlagValues parse(List<Flag> flags, List<String> args) throws UsageException {
         return new FlagSet(flags).parse(args);
     }
 
-    /** What is no flag, in order. */
+    /** Returns the positional arguments in order. */
     public List<String> arguments() {
         return arguments;
     }
 
-    /** Whether the command line or the environment gave a value. */
+    /** Returns whether the flag was set on the command line or in the environment. */
     public boolean isSet(String name) {
         return value(name).explicit();
     }
 
-    /** Whether the command has such a flag. */
+    /** Returns whether the command defines the flag. */
     public boolean isDefined(String name) {
         return values.containsKey(name);
     }
 
-    /** The value as text, in the form Go prints it. */
+    /** Returns the value of any flag, formatted as Go prints it. */
     public String getString(String name) {
         return value(name).text();
     }
 
+    /** Returns the value of a boolean flag. */
     public boolean getBoolean(String name) {
         return getString(name).equals("true");
     }
 
+    /**
+     * Returns the value of an integer flag. Unsigned values above {@link Long#MAX_VALUE} are
+     * returned as negative numbers.
+     */
     public long getLong(String name) {
         Value value = value(name);
         return value.flag().type() == FlagType.UINT
@@ -58,28 +68,30 @@ public final class FlagValues {
                 : Long.parseLong(value.text());
     }
 
+    /** Returns the value of a duration flag. */
     public Duration getDuration(String name) {
         return GoFormat.parseDuration(getString(name));
     }
 
+    /** Returns the elements of a list flag. */
     public List<String> getList(String name) {
         return value(name).list();
     }
 
     private Value value(String name) {
         Value value = values.get(name);
-        if (value == null) throw new IllegalArgumentException("no flag --" + name);
+        if (value == null) throw new IllegalArgumentException("undefined flag --" + name);
         return value;
     }
 
-    /** The same values with another one for a flag. */
+    /** Returns a copy in which the flag is set to the given value. */
     public FlagValues with(Flag flag, String getString) throws UsageException {
         Map<String, Value> merged = new HashMap<>(values);
         merged.put(flag.name(), parseValue(flag, getString, null));
         return new FlagValues(merged, arguments);
     }
 
-    private static Value parseValue(Flag flag, String getString, Value previous)
+    private static Value parseValue(Flag flag, String getString, @Nullable Value previous)
             throws UsageException {
         try {
             if (flag.type() != FlagType.STRINGS) {
@@ -104,7 +116,7 @@ public final class FlagValues {
         }
     }
 
-    /** Collects values while words are read. */
+    /** Accumulates values during parsing. */
     static final class Builder {
         private final Map<String, Value> values = new HashMap<>();
         private final List<String> arguments = new ArrayList<>();

@@ -11,28 +11,28 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * What the environment says to the flags of a program: {@code --command-timeout} of etcdctl is
- * {@code ETCDCTL_COMMAND_TIMEOUT}, and an empty variable counts as none.
+ * The environment variables that correspond to a program's flags. For example, etcdctl's {@code
+ * --command-timeout} maps to {@code ETCDCTL_COMMAND_TIMEOUT}. An empty variable counts as unset.
  *
- * @param values what variables say to the flags that the command line left alone, in the order of
- *     the flags; not checked
- * @param unknown variables with the program's prefix that belong to no flag, with their values
- * @param conflict the variable of a flag that the command line gives too, the first by name; the
- *     unknown ones behind it are not listed
+ * @param values unvalidated values for the flags that are not set on the command line, in flag
+ *     order
+ * @param unknown variables that have the program's prefix but match no flag, with their values
+ * @param conflict the alphabetically first variable whose flag is also set on the command line;
+ *     unknown variables that sort after it are omitted
  */
 public record FlagVariables<F extends FlagSpec>(
         Map<F, String> values, Map<String, String> unknown, Optional<String> conflict) {
-    /** What etcd and its tools say to a conflict. */
+    /** The message that etcd and its tools log for a conflict. */
     public static final String CONFLICT_MESSAGE =
             "conflicting environment variable is shadowed by corresponding command-line flag"
                     + " (either unset environment variable or disable flag))";
 
     /**
-     * Sorts the variables out.
+     * Matches environment variables to flags.
      *
-     * @param prefix of the program's variables, such as {@code ETCDCTL}
-     * @param isSetOnCommandLine whether the command line gives a flag
-     * @param otherVariables variables that belong to no flag and are read elsewhere
+     * @param prefix the variable prefix, such as {@code ETCDCTL}
+     * @param isSetOnCommandLine tests whether a flag is set on the command line
+     * @param otherVariables variables that match no flag but are read elsewhere
      */
     public static <F extends FlagSpec> FlagVariables<F> of(
             Map<String, String> environment,
@@ -61,7 +61,7 @@ public record FlagVariables<F extends FlagSpec>(
         return new FlagVariables<>(values, unknown, Optional.empty());
     }
 
-    /** The name of a flag's variable. */
+    /** Returns the name of a flag's environment variable. */
     public static String variableName(String prefix, String flag) {
         return prefix + "_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
     }

@@ -4,7 +4,6 @@ import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
-import io.quorate.cli.Program;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,29 +13,28 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * A command line as Go's {@code flag} package reads it, for programs such as {@code etcd} itself
- * that have no commands: one dash or two, the value behind {@code =} or as the next word, switches
- * without a value; the first word without a dash, or {@code --}, ends the flags. The tools read
- * theirs as {@link Program} does.
+ * A command line parsed by the rules of Go's {@code flag} package, for programs without subcommands
+ * such as {@code etcd}. A flag has one or two dashes, and its value follows {@code =} or is the
+ * next argument; boolean flags need no value. Parsing stops at {@code --} or at the first non-flag
+ * argument. Tools with subcommands use {@code Program} instead.
  *
- * @param assignments the flags with their texts, in the order of the words
- * @param remainingArgs the words behind the flags
- * @param helpRequested whether help was asked for; the words behind that are not read
+ * @param assignments the flags and their values, in command-line order
+ * @param remainingArgs the arguments after the flags
+ * @param helpRequested whether help was requested, in which case later arguments are not parsed
  */
 public record GoFlags<F extends FlagSpec>(
         List<Assignment<F>> assignments, List<String> remainingArgs, boolean helpRequested) {
     private static final Set<String> HELP_NAMES = Set.of("h", "help");
 
-    /** A flag and its text, which is a value of it. */
+    /** A flag and its validated value. */
     public record Assignment<F extends FlagSpec>(F flag, String text) {}
 
     /**
-     * Reads words until the first that does not fit.
+     * Parses arguments up to the first one that is not a flag.
      *
-     * @param lookup finds a flag by its name
-     * @param hint says what to do instead of a flag that does not exist, given its name; may be
-     *     empty
-     * @throws UsageException for a flag that is not known, that lacks its value or has a bad one
+     * @param lookup looks up a flag by name
+     * @param hint returns advice for the name of an unknown flag, or an empty string
+     * @throws UsageException if a flag is unknown or its value is missing or invalid
      */
     public static <F extends FlagSpec> GoFlags<F> parse(
             List<String> args, Function<String, Optional<F>> lookup, UnaryOperator<String> hint)
@@ -50,7 +48,7 @@ public record GoFlags<F extends FlagSpec>(
             if (arg.equals("--")) break;
             String body = arg.substring(arg.startsWith("--") ? 2 : 1);
             if (body.startsWith("-") || body.startsWith("=")) {
-                // What follows a name may be a password.
+                // Mask the value, which may be a password.
                 throw new UsageException(
                         "bad flag syntax: " + arg.replaceFirst("(?s)(?<=\\w=).+", Redaction.MASK));
             }

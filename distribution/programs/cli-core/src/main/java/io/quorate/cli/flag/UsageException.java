@@ -1,10 +1,12 @@
 package io.quorate.cli.flag;
 
-/** A word that is no flag its command has, or a flag without a value or with a bad one. */
+/**
+ * Thrown for an invalid command line, such as an unknown flag or a missing or invalid flag value.
+ */
 public final class UsageException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** Says what does not fit. */
+    /** Creates an exception with the message to print. */
     public UsageException(String message) {
         super(message, null, false, false);
     }

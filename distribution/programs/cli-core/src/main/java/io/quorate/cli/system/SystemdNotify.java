@@ -12,9 +12,12 @@ import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Tells systemd that the service is up (PK-10, PK-11): one datagram to the socket named in {@code
- * NOTIFY_SOCKET}. The JDK has stream sockets only for such addresses, so the two system calls are
- * made by hand. Load it only when the variable is set: it starts the foreign function interface.
+ * Notifies systemd that the service is ready ({@code sd_notify}) by sending a datagram to {@code
+ * NOTIFY_SOCKET}.
+ *
+ * <p>The JDK supports only stream-oriented Unix domain sockets, so this class calls libc through
+ * the Foreign Function and Memory API. Load it only if the variable is set, because initializing
+ * that API takes time.
  */
 public final class SystemdNotify {
     private static final int AF_UNIX = 1;
@@ -29,8 +32,10 @@ public final class SystemdNotify {
     private final MemoryLayout captureStateLayout = Linker.Option.captureStateLayout();
 
     /**
-     * @param socket a path, or {@code @name} for an abstract address
-     * @throws IOException when the datagram cannot be sent
+     * Sends {@code READY=1}.
+     *
+     * @param socket a socket path, or {@code @name} for an abstract address
+     * @throws IOException if the datagram cannot be sent
      */
     public static void ready(String socket) throws IOException {
         new SystemdNotify().send(socket, "READY=1");
@@ -39,7 +44,9 @@ public final class SystemdNotify {
     private void send(String socket, String message) throws IOException {
         byte[] path = socket.getBytes(StandardCharsets.UTF_8);
         if (path.length >= MAX_PATH_BYTES) {
-            throw new IOException("NOTIFY_SOCKET is longer than a socket path may be: " + socket);
+            throw new IOException(
+                    "NOTIFY_SOCKET exceeds the maximum length of a Unix domain socket path: "
+                            + socket);
         }
         if (path[0] == '@') path[0] = 0;
         try (Arena arena = Arena.ofConfined()) {
@@ -89,11 +96,11 @@ public final class SystemdNotify {
         } catch (IOException | RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {
-            throw new AssertionError("a system call throws nothing else", e);
+            throw new AssertionError("unexpected checked exception from a downcall", e);
         }
     }
 
-    @SuppressWarnings("restricted") // the scripts name this module in --enable-native-access
+    @SuppressWarnings("restricted") // the start scripts pass this module to --enable-native-access
     private MethodHandle downcall(String name, MemoryLayout result, MemoryLayout... arguments) {
         return linker.downcallHandle(
                 libc.findOrThrow(name),

@@ -1,13 +1,13 @@
 package io.quorate.cli.terminal;
 
 /**
- * Ends the tool with an exit code, and with {@code Error: MESSAGE} on standard error unless the
- * message is empty.
+ * Terminates a command with an exit code. A non-empty message is printed to standard error as
+ * {@code Error: MESSAGE}.
  */
 public final class ExitException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** The exit codes of etcd's tools (CT-05). */
+    /** Exit code for success. This and the following codes are those of etcd's tools. */
     public static final int SUCCESS = 0;
 
     public static final int ERROR = 1;
@@ -21,26 +21,26 @@ public final class ExitException extends RuntimeException {
     private final int code;
 
     /**
-     * Ends with {@code code} and a message.
+     * Creates an exception with an exit code and a message.
      *
-     * @param message what went wrong, a byte string; empty to print nothing
+     * @param message the error as a byte string, or empty to print nothing
      */
     public ExitException(int code, String message) {
         super(message, null, false, false);
         this.code = code;
     }
 
-    /** Ends with {@code code} and prints nothing. */
+    /** Returns an exception that exits with {@code code} and prints nothing. */
     public static ExitException silently(int code) {
         return new ExitException(code, "");
     }
 
-    /** Arguments that the command cannot take: exit code 128. */
+    /** Returns an exception for invalid arguments, with exit code 128. */
     public static ExitException badArguments(String message) {
         return new ExitException(BAD_ARGUMENTS, message);
     }
 
-    /** The process's exit code, 0 to 255. */
+    /** Returns the process exit code, 0 to 255. */
     public int code() {
         return code;
     }

@@ -7,33 +7,33 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 
-/** A line of the tools' log on standard error: JSON as zap writes it (CT-14). */
+/** Builds one log line of a command-line tool in the JSON format of Go's zap logger. */
 public final class LogLine {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'").withZone(ZoneOffset.UTC);
 
     private final JsonWriter json = JsonWriter.plain().beginObject();
 
-    /** A line with a level ({@code info}, {@code warn}, {@code fatal}) and a message. */
+    /** Starts a line with a level ({@code info}, {@code warn} or {@code fatal}) and a message. */
     public LogLine(String level, Instant time, String logger, String caller, String message) {
         with("level", level).with("ts", TIME.format(time));
         if (!logger.isEmpty()) with("logger", logger);
         with("caller", caller).with("msg", message);
     }
 
-    /** The same line with one more text. */
+    /** Adds a string field. */
     public LogLine with(String name, String value) {
         json.name(name).value(value);
         return this;
     }
 
-    /** The same line with one more number. */
+    /** Adds a numeric field. */
     public LogLine with(String name, long value) {
         json.name(name).value(value);
         return this;
     }
 
-    /** The same line with one more list of texts. */
+    /** Adds a string array field. */
     public LogLine with(String name, List<String> values) {
         json.name(name).beginArray();
         values.forEach(json::value);
@@ -41,7 +41,7 @@ public final class LogLine {
         return this;
     }
 
-    /** The whole line, without its end. */
+    /** Returns the JSON object, without a line terminator. */
     @Override
     public String toString() {
         return json + "}";

@@ -6,15 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Rows in a frame: headings in capitals and centred, values to the right (CT-07). */
+/**
+ * A bordered text table in etcdctl's style, with centred upper-case headings and right-aligned
+ * values.
+ */
 public final class Table {
     private final List<String> headings;
     private final List<List<String>> rows;
 
     /**
-     * A table of byte strings.
+     * Creates a table of byte strings.
      *
-     * @param rows each as long as {@code headings}
+     * @param rows the rows, each with one cell per heading
      */
     public Table(List<String> headings, List<List<String>> rows) {
         this.headings =
@@ -24,7 +27,7 @@ public final class Table {
         this.rows = rows;
     }
 
-    /** The table as a byte string of whole lines. */
+    /** Returns the table as a byte string that ends with a newline. */
     public String render() {
         int[] widths = widths();
         StringBuilder out = new StringBuilder();

@@ -13,8 +13,8 @@ import java.io.OutputStream;
 import java.util.Optional;
 
 /**
- * Standard input, output and error as byte strings. Output is collected until {@link #flush};
- * errors appear at once, after the output before them. Used by any thread.
+ * Standard input, output and error for byte strings. Output is buffered until {@link #flush}. Error
+ * lines are written immediately, after any buffered output. Thread-safe.
  */
 public final class Terminal {
     private static final int MAX_BUFFERED_BYTES = 1 << 16;
@@ -24,14 +24,17 @@ public final class Terminal {
     private final OutputStream err;
     private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
 
-    /** A terminal on these streams, which stay open. */
+    /** Creates a terminal on these streams, which it never closes. */
     public Terminal(InputStream in, OutputStream out, OutputStream err) {
         this.in = new BufferedInputStream(in);
         this.out = out;
         this.err = err;
     }
 
-    /** The process's own streams, without the decoding that {@code System.in} and its like do. */
+    /**
+     * Returns a terminal on the process's file descriptors, bypassing the charset conversion of
+     * {@code System.out}.
+     */
     public static Terminal ofProcess() {
         return new Terminal(
                 new FileInputStream(FileDescriptor.in),
@@ -39,7 +42,7 @@ public final class Terminal {
                 new FileOutputStream(FileDescriptor.err));
     }
 
-    /** Prints to standard output. */
+    /** Prints a byte string to standard output. */
     public synchronized void print(String bytes) {
         buffer.writeBytes(ByteStrings.toArray(bytes));
         if (buffer.size() > MAX_BUFFERED_BYTES) flush();
@@ -51,7 +54,7 @@ public final class Terminal {
         print("\n");
     }
 
-    /** Prints bytes to standard output. */
+    /** Prints raw bytes to standard output. */
     public synchronized void print(byte[] bytes) {
         buffer.writeBytes(bytes);
         if (buffer.size() > MAX_BUFFERED_BYTES) flush();
@@ -63,12 +66,12 @@ public final class Terminal {
         write(err, ByteStrings.toArray(bytes + "\n"));
     }
 
-    /** Prints to standard error without an end of line. */
+    /** Prints to standard error without a newline and without flushing standard output. */
     public synchronized void printErr(String bytes) {
         write(err, ByteStrings.toArray(bytes));
     }
 
-    /** Writes out what was printed so far. */
+    /** Flushes standard output. */
     public synchronized void flush() {
         if (buffer.size() == 0) return;
         byte[] bytes = buffer.toByteArray();
@@ -80,19 +83,19 @@ public final class Terminal {
         try {
             stream.write(bytes);
         } catch (IOException e) {
-            // The reader of a pipe went away: nobody is left to tell.
+            // Broken pipe: there is nowhere to report the error.
             throw ExitException.silently(ExitException.ERROR);
         }
     }
 
-    /** All of standard input that is left. */
+    /** Reads standard input to its end. */
     public String readAll() throws IOException {
         return ByteStrings.of(in.readAllBytes());
     }
 
     /**
-     * The first word of the next line, as Go's {@code Scanf} reads it; empty for a line without
-     * one. Of what comes after the line nothing is waited for.
+     * Reads one line and returns its first word, like Go's {@code Scanf}, or an empty string if it
+     * has none. Does not wait for input beyond that line.
      */
     public String readWord() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
@@ -100,7 +103,7 @@ public final class Terminal {
         return ByteStrings.of(line.toByteArray()).strip().split("\\s", 2)[0];
     }
 
-    /** The next line without its end; empty when the input ended before a line's end. */
+    /** Reads one line without its terminator. Returns empty if the input ends before a newline. */
     public Optional<String> readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int c = in.read(); c >= 0; c = in.read()) {

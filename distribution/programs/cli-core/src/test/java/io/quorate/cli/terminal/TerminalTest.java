@@ -14,12 +14,12 @@ import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 
 class TerminalTest {
-    /** At a terminal the input does not end, and a read past the line waits for a person. */
+    /** Stands for an interactive terminal, where reading past the current line would block. */
     private static final InputStream BLOCKING_INPUT =
             new InputStream() {
                 @Override
                 public int read() {
-                    throw new AssertionError("waits for more than a line");
+                    throw new AssertionError("read past the end of the line");
                 }
             };
 
@@ -32,7 +32,7 @@ class TerminalTest {
                 terminalWithInput(new SequenceInputStream(typed, BLOCKING_INPUT)).readWord());
     }
 
-    /** etcdctl 3.7.3 takes the same words for the password of a new user. */
+    /** etcdctl 3.7.3 reads the same passwords from these inputs. */
     @ParameterizedTest
     @CsvSource({"'a b\n', a", "' a\n', a", "a, a", "'\n', ''", "'', ''", "'a\nb\n', a"})
     void wordEndsAtSpaceOrEndOfInput(String input, String expected) throws IOException {

@@ -27,19 +27,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A short life of a real cluster, for the JVM to record its start-up cache from: three members
- * start in a temporary directory on loopback ports of their own, answer {@link WarmupWorkload},
- * some of them with TLS or through a proxy, and stop. Only {@code QUORATE_AOT=record bin/etcd} runs
- * it.
+ * Training run from which the JVM records its AOT cache. Starts three members on loopback ports in
+ * a temporary directory, runs {@link WarmupWorkload} against them (also over TLS and through the
+ * gRPC proxy), and stops them. Run only by {@code QUORATE_AOT=record bin/etcd}.
  *
- * <p>The cache holds the classes, and which methods were compiled. A later JVM compiles those at
- * their first calls, and without the profiling that makes young code slow. So leaders and followers
- * must both have been at work here.
+ * <p>The cache holds loaded classes and records which methods were compiled. Later JVMs compile
+ * those methods on first use and skip the slow profiling phase, so the run must exercise both
+ * leader and follower code.
  */
 public final class AotWarmup {
     private static final int MEMBERS = 3;
 
-    /** Generous, because builds record on busy machines. */
+    /** Generous, because the cache may be recorded on a heavily loaded build machine. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private AotWarmup() {}
@@ -61,9 +60,9 @@ public final class AotWarmup {
             servers.forEach(server -> server.ready().join());
             runWorkload(members, keys);
         } catch (IOException | RuntimeException e) {
-            // An election or a time-out on a busy machine: what has run until here is worth its
+            // An election or a timeout on a loaded machine. A partial run still yields a useful
             // cache.
-            Log.process().warn("the warm-up ended early", "error", e);
+            Log.process().warn("AOT training run ended early", "error", e);
         } finally {
             servers.forEach(EtcdServer::close);
             deleteTree(directory);
@@ -95,7 +94,7 @@ public final class AotWarmup {
         return ServerConfigFactory.build(values, false, Optional.empty(), Log.process());
     }
 
-    /** Each member has a client with TLS and one without, all at the same time. */
+    /** Runs one TLS client and one plaintext client per member, concurrently. */
     private static void runWorkload(
             List<Member> members, SelfSignedCertificates.CertificateFiles keys) throws Exception {
         List<CompletableFuture<Void>> clients = new ArrayList<>();
@@ -118,7 +117,7 @@ public final class AotWarmup {
                 Thread.ofVirtual()::start);
     }
 
-    /** All ports are held at once, so that none is given out twice. */
+    /** Allocates ports while holding all of them open, so that none is allocated twice. */
     private static List<Member> onFreePorts() throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {

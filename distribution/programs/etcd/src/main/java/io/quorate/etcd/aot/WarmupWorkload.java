@@ -20,9 +20,9 @@ import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** What the members of a {@link AotWarmup} are asked: that which clients ask most. */
+/** The requests that {@link AotWarmup} sends: the most common client operations. */
 final class WarmupWorkload {
-    /** Together with the other clients' enough for the JVM to compile what a call goes through. */
+    /** Enough, across all clients, for the JVM to compile the request path. */
     private static final int ROUNDS = 120;
 
     private static final int KEYS = 20;
@@ -31,7 +31,7 @@ final class WarmupWorkload {
 
     private WarmupWorkload() {}
 
-    /** Puts, reads, updates and watches the keys of a prefix that no other client has. */
+    /** Puts, reads, updates and watches keys under a prefix that no other client uses. */
     static void runGrpc(ClientConfig config, String prefix) {
         WatchCreateRequest watchRequest =
                 WatchCreateRequest.newBuilder()
@@ -73,7 +73,7 @@ final class WarmupWorkload {
                 .build();
     }
 
-    /** Asks for pages, and calls as JSON. */
+    /** Queries the HTTP endpoints and the JSON gateway. */
     static void runHttp(String member) throws IOException {
         for (String path : List.of("/version", "/health", "/metrics")) get(member + path);
         for (int round = 0; round < JSON_ROUNDS; round++) {

@@ -37,12 +37,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The configuration file (CF-01 to CF-07): YAML, and so JSON too, whose keys are the names of the
- * flags; TLS, discovery and socket options stand in blocks of their own. Durations are whole
- * nanoseconds. As with etcd, keys that are not known are ignored; we say which.
+ * Reads the configuration file, which is YAML or JSON. Keys are flag names, except that TLS,
+ * discovery and socket options are nested in blocks. Durations are integer nanoseconds. Unknown
+ * keys are ignored, as in etcd, but logged.
  */
 public final class ConfigFile {
-    /** Flags that have their key inside a block; at the top they are not known. */
+    /**
+     * Maps the dotted path of a nested key to its flag. These flags are not valid as top-level
+     * keys.
+     */
     private static final Map<String, String> NESTED_KEYS = nestedKeys();
 
     private static final Set<String> COMMAND_LINE_ONLY =
@@ -66,8 +69,10 @@ public final class ConfigFile {
     }
 
     /**
-     * @throws ConfigException for a file that cannot be read or understood; the message names the
-     *     line and the key
+     * Reads flag values from a file.
+     *
+     * @throws ConfigException if the file is unreadable or invalid; the message names the line and
+     *     the key
      */
     public static ParsedFlags read(Path path, Log log) {
         ConfigFile file = new ConfigFile(path, log);
@@ -93,8 +98,8 @@ public final class ConfigFile {
             StreamReader reader = new StreamReader(settings, text);
             return new Composer(settings, new ParserImpl(settings, reader)).getSingleNode();
         } catch (MarkedYamlEngineException e) {
-            // Its message quotes the line, and its problem an alias or a tag: each may be a
-            // password.
+            // The exception's message quotes the line, and its problem text may quote an alias or a
+            // tag. Either could contain a password.
             String position =
                     e.getProblemMark()
                             .map(mark ->
@@ -112,7 +117,7 @@ public final class ConfigFile {
         }
     }
 
-    /** The composer is recursive and has no depth limit of its own. */
+    /** Limits the nesting depth, because the YAML composer is recursive and has no limit. */
     private void checkDepth(ParserImpl events) {
         for (int depth = 0; events.hasNext(); ) {
             Event event = events.next();
@@ -132,9 +137,8 @@ public final class ConfigFile {
                         + path
                         + ": cannot unmarshal "
                         + kind(root)
-                        + " into a configuration, which has lines such as \"name: a\"; a file of"
-                        + " NAME=\"value\" lines is for the environment (EnvironmentFile of"
-                        + " systemd)");
+                        + " into a configuration; expected YAML such as \"name: a\" (a file of"
+                        + " NAME=\"value\" lines belongs in systemd's EnvironmentFile)");
     }
 
     private void readBlock(String prefix, MappingNode block) {
@@ -224,7 +228,7 @@ public final class ConfigFile {
         if (value instanceof ScalarNode scalar && kind(value).equals("string")) {
             return scalar.getValue();
         }
-        throw typeMismatch(key, value, "text; put quotes around it");
+        throw typeMismatch(key, value, "a string; enclose the value in quotes");
     }
 
     private String bool(String key, Node value) {
@@ -237,13 +241,13 @@ public final class ConfigFile {
 
     private String integer(ServerFlag flag, String key, Node value) {
         String expected =
-                flag.type() == Type.DURATION ? "a whole number of nanoseconds" : "a whole number";
+                flag.type() == Type.DURATION ? "an integer number of nanoseconds" : "an integer";
         if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
             throw typeMismatch(key, value, expected);
         }
         String text = YamlScalar.of(scalar).text();
         if (text.startsWith("-") && flag.type() != Type.INTEGER) {
-            throw typeMismatch(key, value, expected + ", not negative");
+            throw typeMismatch(key, value, expected + " that is not negative");
         }
         return text;
     }
@@ -256,7 +260,7 @@ public final class ConfigFile {
     }
 
     private void settings(ServerFlag flag, String key, Node value) {
-        String expected = "a map from plugin to a map of settings";
+        String expected = "a map from plugin name to a map of settings";
         if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expected);
         for (NodeTuple plugin : plugins.getValue()) {
             if (!(plugin.getValueNode() instanceof MappingNode pairs)) {
@@ -291,7 +295,7 @@ public final class ConfigFile {
 
     private static String redact(String key, String text) {
         Optional<ServerFlag> flag = flag(key);
-        // A scalar in the place of a map may be one of the passwords that belong in it.
+        // A scalar in place of a map may be a misplaced password.
         boolean secret =
                 flag.map(known -> known.type() == Type.SETTINGS)
                         .orElse(key.startsWith("discovery-config"));
@@ -311,7 +315,7 @@ public final class ConfigFile {
                         .findFirst();
         Optional<String> nearest = inBlock.or(() -> ClosestMatch.find(lower, known));
         log.warn(
-                "ignored a key of the configuration file that is not known",
+                "ignoring unknown key in configuration file",
                 "path",
                 path.toString(),
                 "line",
@@ -326,14 +330,14 @@ public final class ConfigFile {
         Integer previousLine = lineByKey.put(key, line(node));
         if (previousLine == null) return;
         log.warn(
-                "a key of the configuration file stands there twice; the last one counts",
+                "duplicate key in configuration file; using the last value",
                 "path",
                 path.toString(),
                 "key",
                 key,
                 "line",
                 previousLine,
-                "line-that-counts",
+                "effective-line",
                 line(node));
     }
 
@@ -346,7 +350,7 @@ public final class ConfigFile {
                 && YamlScalar.of(scalar).kind() == YamlScalar.Kind.NULL;
     }
 
-    /** What a node is, in the words of Go's JSON errors. */
+    /** Returns the type of a node as Go's JSON errors name it. */
     private static String kind(Node node) {
         if (node instanceof MappingNode) return "object";
         if (node instanceof SequenceNode) return "array";

@@ -7,14 +7,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
-/** The address of this machine that its default route uses (CF-11). */
+/** Detects the local address that the default route uses. */
 final class DefaultHost {
-    /** An address for documentation (RFC 5737): routed like any far one, owned by nobody. */
+    /** A documentation address (RFC 5737): unassigned, and routed like any remote host. */
     private static final byte[] REMOTE_ADDRESS = {(byte) 198, 51, 100, 1};
 
     private DefaultHost() {}
 
-    /** Connecting a datagram socket picks a route and its source address; nothing is sent. */
+    /**
+     * Returns the address, or empty without a default route. Connecting a UDP socket selects a
+     * route and a source address without sending a packet.
+     */
     static Optional<String> find() {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(InetAddress.getByAddress(REMOTE_ADDRESS), 9));

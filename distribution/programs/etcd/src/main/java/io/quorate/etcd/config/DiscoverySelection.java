@@ -12,20 +12,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Which plugin finds the members of a new cluster: the one that is named, or that of etcd's own
- * flags for discovery.
+ * The discovery plugin that resolves the initial cluster membership: either the one named by {@code
+ * --discovery-plugin} or the one implied by etcd's discovery flags.
  *
- * @param plugin its name
- * @param settings those of etcd's flags under the plugin's names, and those of {@code
- *     --discovery-setting}
+ * @param plugin the name of the plugin
+ * @param settings etcd's discovery flags, translated to the plugin's setting names, and the values
+ *     of {@code --discovery-setting}
  */
 record DiscoverySelection(String plugin, Map<String, String> settings) {
     private static final String PLUGIN_FLAG = "discovery-plugin";
     private static final String SETTING_FLAG = "discovery-setting";
 
     /**
-     * etcd's ways to a cluster: the flag that asks for one, the plugin that goes it, and the flags
-     * that are settings of the plugin.
+     * etcd's bootstrap methods, each with the flag that selects it, the plugin that implements it,
+     * and the flags that become settings of that plugin.
      */
     private enum DiscoveryMethod {
         STATIC_LIST("initial-cluster", Bootstrap.STATIC),
@@ -70,7 +70,10 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
             return name.equals("discovery") ? "url" : name.substring("discovery-".length());
         }
 
-        /** A value as plugins read it, who know less forms than Go. */
+        /**
+         * Returns a flag value in normalized form, because plugins accept fewer spellings than Go
+         * does.
+         */
         private static String settingValue(ParsedFlags values, String name) {
             return switch (ServerFlags.get(name).type()) {
                 case BOOL -> String.valueOf(values.bool(name));
@@ -85,9 +88,10 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
     }
 
     /**
-     * Refuses flags that do not go together, in etcd's words.
+     * Rejects conflicting discovery flags with etcd's error messages.
      *
-     * @throws ConfigException when they ask for several ways, or for half of one
+     * @throws ConfigException if several methods are selected, or if the flags of one are
+     *     incomplete
      */
     static void check(ParsedFlags values) {
         List<DiscoveryMethod> requested = requestedMethods(values);
@@ -105,7 +109,10 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
         }
     }
 
-    /** The flags of all ways but the one that the values ask for; none when they ask for none. */
+    /**
+     * Returns the flags of all methods other than the selected one, or an empty list if none is
+     * selected.
+     */
     static List<String> conflictingFlags(ParsedFlags values) {
         String plugin = values.string(PLUGIN_FLAG);
         if (plugin.isEmpty() && requestedMethods(values).isEmpty()) return List.of();
@@ -125,8 +132,11 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
     }
 
     /**
-     * @param initialCluster the members that {@code --initial-cluster} lists, or this one alone
-     * @throws ConfigException when the named plugin is not that of the other flags
+     * Selects the plugin and collects its settings.
+     *
+     * @param initialCluster the value of {@code --initial-cluster}, or only this member if that is
+     *     not set
+     * @throws ConfigException if {@code --discovery-plugin} conflicts with another discovery flag
      */
     static DiscoverySelection of(ParsedFlags values, String initialCluster) {
         String plugin = values.string(PLUGIN_FLAG);
@@ -135,7 +145,7 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
             if (plugin.isEmpty()) plugin = method.plugin;
             if (!plugin.equals(method.plugin)) {
                 throw new ConfigException(
-                        "--%s and --%s=%s are two ways to find the members of a new cluster; choose one"
+                        "--%s and --%s=%s select different discovery methods; choose one"
                                 .formatted(method.flag, PLUGIN_FLAG, plugin));
             }
             settings.putAll(method.settings(values));

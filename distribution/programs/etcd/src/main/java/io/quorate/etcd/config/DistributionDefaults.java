@@ -19,9 +19,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Lays the defaults of a distribution under what the user has set. A default gives way to the same
- * flag, and also to a choice that it would contradict: of another plugin than its setting is about,
- * or of another way to find the cluster.
+ * Applies the flag defaults of a custom distribution beneath the user's configuration.
+ *
+ * <p>A default is skipped if the user sets the same flag or makes a conflicting choice: a plugin
+ * other than the one that the setting belongs to, or another discovery method.
  */
 public final class DistributionDefaults {
     private static final Set<String> FLAGS_WITHOUT_DEFAULT = Set.of("config-file", "version");
@@ -29,9 +30,9 @@ public final class DistributionDefaults {
     private DistributionDefaults() {}
 
     /**
-     * The distribution in a folder.
+     * Reads and validates the distribution descriptor of an installation directory.
      *
-     * @throws ConfigException when one of its defaults would be refused on a command line
+     * @throws ConfigException if a default would be rejected on the command line
      */
     public static DistributionConfig read(Optional<Path> home) {
         try {
@@ -42,19 +43,22 @@ public final class DistributionDefaults {
                                 .help();
                 if (help || FLAGS_WITHOUT_DEFAULT.contains(entry.flag())) {
                     throw new ConfigException(
-                            "--" + entry.flag() + " can have no default; remove it");
+                            "--" + entry.flag() + " cannot have a default; remove it");
                 }
             }
             return distribution;
         } catch (UsageException e) {
             throw new ConfigException(
-                    "a default in " + DistributionConfig.FILE + ": " + e.getMessage(), e);
+                    "invalid default in " + DistributionConfig.FILE + ": " + e.getMessage(), e);
         } catch (IOException e) {
             throw new ConfigException(e.getMessage(), e);
         }
     }
 
-    /** Sets what flags, variables or the file have left open, and logs it. */
+    /**
+     * Applies and logs the defaults that no flag, environment variable or configuration file
+     * overrides.
+     */
     public static void apply(DistributionConfig distribution, ParsedFlags values, Log log) {
         if (distribution.defaults().isEmpty()) return;
         Set<String> overridden = new HashSet<>(values.names());
@@ -63,7 +67,7 @@ public final class DistributionDefaults {
         for (Default entry : distribution.defaults()) {
             if (!isSetting(entry) && !overridden.contains(entry.flag())) set(entry, values, log);
         }
-        // Only now is it known which plugins are used.
+        // Plugin settings come last, once it is known which plugins are in use.
         for (Default entry : distribution.defaults()) {
             if (isSetting(entry) && isApplicable(entry, values)) set(entry, values, log);
         }
@@ -99,7 +103,7 @@ public final class DistributionDefaults {
         ServerFlag flag = ServerFlags.get(entry.flag());
         values.set(flag, entry.value());
         log.info(
-                "used a default of the distribution",
+                "using distribution default",
                 "flag-name",
                 flag.name(),
                 "value",

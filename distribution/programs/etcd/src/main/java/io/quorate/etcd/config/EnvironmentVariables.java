@@ -15,17 +15,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Flags from {@code ETCD_} variables (EN-01 to EN-05). */
+/** Sets flags from {@code ETCD_*} environment variables. */
 public final class EnvironmentVariables {
     private static final String VERSION = "ETCD_VERSION";
 
     private EnvironmentVariables() {}
 
     /**
-     * Sets the flags that the command line left alone. An empty variable counts as none.
+     * Sets the flags that are not set on the command line. Empty variables are ignored.
      *
-     * @throws ConfigException for a value that is not of its flag's type
-     * @throws ShadowedVariableException when a variable is set whose flag is set too (EN-02)
+     * @throws ConfigException if a value is invalid for its flag
+     * @throws ShadowedVariableException if both a variable and its flag are set
      */
     public static void apply(Map<String, String> environment, ParsedFlags values, Log log) {
         String version = environment.getOrDefault(VERSION, "");
@@ -59,7 +59,7 @@ public final class EnvironmentVariables {
         if (!errors.isEmpty()) throw new ConfigException(errors.getLast());
     }
 
-    /** What is wrong with the text, or empty when the flag has it. */
+    /** Sets a flag. Returns an error message if the value is invalid, otherwise empty. */
     private static Optional<String> set(ServerFlag flag, String text, ParsedFlags values, Log log) {
         try {
             values.set(flag, text);
@@ -81,7 +81,7 @@ public final class EnvironmentVariables {
         return Optional.empty();
     }
 
-    /** A variable and a flag that say the same thing, perhaps differently. */
+    /** Thrown when an option is set both as an environment variable and as a flag. */
     public static final class ShadowedVariableException extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -47,8 +47,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * From flag values to the configuration of a server, with etcd's checks in etcd's order, so that of
- * several mistakes the same one is reported first.
+ * Builds a {@link ServerConfig} from flag values. Runs etcd's checks in etcd's order, so that both
+ * report the same error first when a configuration has several.
  */
 public final class ServerConfigFactory {
     private static final String DEFAULT_NAME = "default";
@@ -65,11 +65,14 @@ public final class ServerConfigFactory {
     }
 
     /**
-     * Sets the log up, checks everything and builds the configuration.
+     * Configures logging, validates the values and builds the configuration.
      *
-     * @param fromFile whether a configuration file was read instead of flags and environment
-     * @param home folder of the installation, whose {@code plugins} is the default for plugins
-     * @throws ConfigException with the words for the operator
+     * @param fromFile whether the values come from a configuration file rather than from flags and
+     *     the environment
+     * @param home the installation directory, whose {@code plugins} subdirectory is the default
+     *     plugin directory
+     * @throws ConfigException if the configuration is invalid; the message is meant for the
+     *     operator
      */
     public static ServerConfig build(
             ParsedFlags values, boolean fromFile, Optional<Path> home, Log log) {
@@ -77,9 +80,9 @@ public final class ServerConfigFactory {
     }
 
     /**
-     * As above.
+     * Builds the configuration, with the command line to publish at {@code /debug/vars}.
      *
-     * @param commandLine for /debug/vars, without secrets
+     * @param commandLine the arguments, with secrets redacted
      */
     public static ServerConfig build(
             ParsedFlags values,
@@ -141,7 +144,10 @@ public final class ServerConfigFactory {
                 FeatureGates.list(gates()));
     }
 
-    /** The default is {@code *}, as in etcd, but only an explicit {@code *} lists all origins. */
+    /**
+     * Returns the CORS origins. The flag defaults to {@code *}, as in etcd, but only an explicit
+     * {@code *} allows all origins.
+     */
     private Set<String> corsOrigins() {
         Set<String> origins = new HashSet<>(values.list("cors"));
         if (!values.isSet("cors")) origins.remove("*");
@@ -176,7 +182,9 @@ public final class ServerConfigFactory {
         }
     }
 
-    /** One file can be rotated, perhaps beside outputs that are no files. */
+    /**
+     * Checks that the outputs include exactly one file to rotate, or else several standard streams.
+     */
     private static void checkRotationOutputs(List<String> outputs) {
         Set<String> streams = Set.of("default", "stderr", "stdout");
         long files = outputs.stream().filter(output -> !streams.contains(output)).count();
@@ -203,7 +211,7 @@ public final class ServerConfigFactory {
         return addresses;
     }
 
-    /** The URLs of a flag; an empty text stands for the default. */
+    /** Returns the URLs of a flag, or its default if the value is empty. */
     private List<MemberUrl> urls(String flag) {
         String text = values.string(flag);
         try {
@@ -214,7 +222,10 @@ public final class ServerConfigFactory {
         }
     }
 
-    /** On the command line, a member that listens must also say where clients find it. */
+    /**
+     * Returns whether {@code --listen-client-urls} is set without {@code --advertise-client-urls},
+     * which only a configuration file may do.
+     */
     private boolean isAdvertiseClientUrlMissing() {
         return !fromFile
                 && values.isSet("listen-client-urls")
@@ -249,7 +260,7 @@ public final class ServerConfigFactory {
         }
     }
 
-    /** Flags of etcd that this release does not have yet keep their default, or the start fails. */
+    /** Rejects non-default values for etcd flags that this release does not implement. */
     private void rejectUnsupportedFlags() {
         FeatureGates.check(gates());
         for (String name : values.names()) {
@@ -269,7 +280,9 @@ public final class ServerConfigFactory {
         }
     }
 
-    /** These URLs are served to clients, for example in the member list. */
+    /**
+     * Rejects credentials in URLs that are published to clients, for example in the member list.
+     */
     private void rejectPublishedCredentials() {
         for (String name :
                 List.of(
@@ -353,7 +366,8 @@ public final class ServerConfigFactory {
                         "peer-cert-allowed-hostname",
                         values.bool("peer-skip-client-san-verification"));
         String domain = values.string("discovery-srv");
-        // A server that any authority vouches for must at least belong to the domain (DN-06).
+        // Without a dedicated CA, a peer's certificate must at least be valid for the discovery
+        // domain.
         boolean verifyDomain = !domain.isEmpty() && files.trustedCa().isEmpty();
         return verifyDomain ? files.withServerName(domain) : files;
     }
@@ -374,7 +388,10 @@ public final class ServerConfigFactory {
                 false);
     }
 
-    /** Default advertised URLs are useless to others when all addresses are listened on (CF-11). */
+    /**
+     * Replaces default advertised URLs with the default-route address if the member listens on
+     * 0.0.0.0, because other hosts cannot reach localhost.
+     */
     private Addresses detectHost(Addresses addresses) {
         boolean peer =
                 isDefault(addresses.advertisePeer(), "initial-advertise-peer-urls")
@@ -412,7 +429,10 @@ public final class ServerConfigFactory {
         return List.of(MemberUrl.of("http", host, listen.getFirst().port()));
     }
 
-    /** A member that is given a name alone is a cluster of itself. */
+    /**
+     * Returns the bootstrap settings. A member with a name but no {@code --initial-cluster} forms a
+     * single-member cluster.
+     */
     private Bootstrap bootstrap(String name, Addresses addresses) {
         String cluster = values.string("initial-cluster");
         if (!name.equals(DEFAULT_NAME) && cluster.equals(DEFAULT_CLUSTER)) {
@@ -443,8 +463,8 @@ public final class ServerConfigFactory {
                     new DiscoveryRegistry(path, values.string("discovery-service-url"), limits));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(
-                    "--discovery-service-max-age must be a second or more, and"
-                            + " --discovery-service-rate one or more",
+                    "--discovery-service-max-age must be at least 1s, and"
+                            + " --discovery-service-rate must be at least 1",
                     e);
         }
     }
@@ -464,7 +484,7 @@ public final class ServerConfigFactory {
         String mode = values.string("audit-log-calls");
         if (!mode.equals("writes") && !mode.equals("all")) {
             throw new ConfigException(
-                    "--audit-log-calls is \"" + mode + "\"; it must be writes or all");
+                    "invalid --audit-log-calls \"" + mode + "\"; must be writes or all");
         }
         String plugin = values.string("audit-plugin");
         return new Audit(
@@ -532,7 +552,10 @@ public final class ServerConfigFactory {
                 values.duration("warning-apply-duration"));
     }
 
-    /** As in etcd, 0 is not set, and a negative interval none. */
+    /**
+     * Returns the compaction pacing. As in etcd, 0 selects the default and a negative interval
+     * disables the pause.
+     */
     private CompactionThrottle compactionPace() {
         int batchLimit = intValue("compaction-batch-limit");
         Duration pause = values.duration("compaction-sleep-interval");
@@ -545,7 +568,10 @@ public final class ServerConfigFactory {
         return duration.isNegative() ? Duration.ZERO : duration;
     }
 
-    /** Reads the retention (SE-60 to SE-62): a whole number means hours, or revisions. */
+    /**
+     * Parses the auto-compaction retention. A plain integer means hours in periodic mode and
+     * revisions in revision mode.
+     */
     private AutoCompaction autoCompaction() {
         String retention = values.string("auto-compaction-retention");
         boolean revisions = values.string("auto-compaction-mode").equals("revision");
@@ -569,7 +595,7 @@ public final class ServerConfigFactory {
         }
         if (period.isZero()) return new AutoCompaction.Off();
         if (!revisions) return new AutoCompaction.Periodic(period);
-        // As in etcd, a duration in the place of a number is its nanoseconds.
+        // As in etcd, a duration in revision mode is read as its number of nanoseconds.
         return new AutoCompaction.Revisions(
                 isInteger ? Long.parseLong(retention) : period.toNanos());
     }
@@ -591,8 +617,8 @@ public final class ServerConfigFactory {
     }
 
     /**
-     * The directory of further plugins. The default one may be missing; one that was named is meant
-     * to hold some.
+     * Returns the plugin directory. The default directory may be absent, but an explicit one must
+     * exist.
      */
     static Optional<Path> plugins(ParsedFlags values, Optional<Path> home) {
         Optional<Path> explicit = path(values, "plugins-dir");
@@ -617,7 +643,7 @@ public final class ServerConfigFactory {
     private static Optional<Path> path(ParsedFlags values, String flag) {
         String text = values.string(flag);
         if (text.indexOf('\0') >= 0) {
-            throw new ConfigException("--" + flag + " has a NUL character");
+            throw new ConfigException("--" + flag + " contains a NUL character");
         }
         return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
     }

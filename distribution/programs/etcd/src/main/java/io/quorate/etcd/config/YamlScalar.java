@@ -15,16 +15,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a word of a configuration file stands for. etcd reads YAML 1.1 as Go's library has it, and
- * so do the programs that write such files: Python prints {@code True}, templates {@code ~}, and a
- * large number becomes {@code 8e9} (CF-02).
+ * A YAML scalar, resolved by the YAML 1.1 rules of the Go library that etcd uses. Generated
+ * configuration files rely on these rules: Python writes {@code True}, templates write {@code ~},
+ * and large numbers become {@code 8e9}.
  *
- * @param kind in the words of Go's JSON errors
- * @param text of a bool {@code true} or {@code false}, of a whole number its decimal digits; all
- *     else as written
+ * @param kind the type, named as in Go's JSON errors
+ * @param text {@code true} or {@code false} for a boolean, decimal digits for an integer, otherwise
+ *     the original text
  */
 record YamlScalar(Kind kind, String text) {
-    /** Kinds of values. */
+    /** The scalar types. */
     enum Kind {
         NULL,
         BOOL,
@@ -46,7 +46,7 @@ record YamlScalar(Kind kind, String text) {
     private static final ScalarResolver PLAIN =
             LoadSettings.builder().build().getSchema().getScalarResolver();
 
-    /** Of a word in quotes, or behind a tag of its own, always a string. */
+    /** Resolves a node. A quoted or explicitly tagged scalar is always a string. */
     static YamlScalar of(ScalarNode node) {
         String text = node.getValue();
         boolean tagged =
@@ -69,7 +69,7 @@ record YamlScalar(Kind kind, String text) {
         return new YamlScalar(Kind.STRING, text);
     }
 
-    /** In small letters, in capitals, or with a first one, but not mixed. */
+    /** Parses a boolean in lower case, upper case or title case. Mixed case is not a boolean. */
     private static Optional<Boolean> parseBoolean(String text) {
         String lower = text.toLowerCase(Locale.ROOT);
         boolean validCase =
@@ -92,7 +92,10 @@ record YamlScalar(Kind kind, String text) {
         return integer.group(1).equals("-") ? magnitude.negate() : magnitude;
     }
 
-    /** Digits alone where that is exact, as JSON prints it; a huge exponent stays as it is. */
+    /**
+     * Returns plain digits if the value is an integer, as JSON would print it. Fractions and huge
+     * exponents are returned unchanged.
+     */
     private static String normalizeFloat(String digits) {
         BigDecimal shortest;
         try {
@@ -104,7 +107,7 @@ record YamlScalar(Kind kind, String text) {
         return integral ? shortest.toBigInteger().toString() : digits;
     }
 
-    /** Whether it is a number without a fraction. */
+    /** Returns whether this is a number without a fractional part. */
     boolean isInteger() {
         return kind == Kind.NUMBER && text.matches("-?[0-9]+");
     }

@@ -6,11 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/**
- * Flags about the cluster: who founds it, how members find and check each other, how it compacts.
- */
+/** Flags for cluster bootstrap, discovery, reconfiguration and auto-compaction. */
 final class ClusteringFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -20,7 +18,7 @@ final class ClusteringFlags {
                             "http://localhost:2380",
                             "",
                             Support.SUPPORTED,
-                            "Where other members reach this one.",
+                            "Peer URLs that this member advertises to the other members.",
                             ""),
                     ServerFlag.of(
                             "initial-cluster",
@@ -29,7 +27,7 @@ final class ClusteringFlags {
                             "default=http://localhost:2380",
                             "",
                             Support.SUPPORTED,
-                            "Members a new cluster starts with, name=url,name=url.",
+                            "Initial cluster membership, as comma-separated name=peer-URL pairs.",
                             ""),
                     ServerFlag.of(
                             "initial-cluster-state",
@@ -38,8 +36,9 @@ final class ClusteringFlags {
                             "new",
                             "",
                             Support.SUPPORTED,
-                            "Whether the cluster is new or existing.",
-                            "Not read later."),
+                            "Whether to bootstrap a new cluster (new) or join a running one"
+                                    + " (existing).",
+                            "Ignored once the data directory is initialized."),
                     ServerFlag.of(
                             "initial-cluster-token",
                             Section.CLUSTERING,
@@ -47,7 +46,8 @@ final class ClusteringFlags {
                             "etcd-cluster",
                             "",
                             Support.SUPPORTED,
-                            "Tells clusters with the same URLs apart.",
+                            "Token that distinguishes clusters bootstrapped with the same peer"
+                                    + " URLs.",
                             ""),
                     ServerFlag.of(
                             "advertise-client-urls",
@@ -56,7 +56,7 @@ final class ClusteringFlags {
                             "http://localhost:2379",
                             "",
                             Support.SUPPORTED,
-                            "Where clients reach this member.",
+                            "Client URLs that this member advertises.",
                             ""),
                     ServerFlag.of(
                             "discovery-token",
@@ -65,9 +65,9 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: token of the cluster to be made.",
-                            "Members meet at the keys /_etcd/registry/TOKEN of a running cluster;"
-                                    + " _config/size there says how many."),
+                            "Discovery v3: token of the cluster to bootstrap.",
+                            "Members register under /_etcd/registry/TOKEN in a running cluster; the"
+                                    + " key _config/size under that prefix holds the cluster size."),
                     ServerFlag.of(
                             "discovery-endpoints",
                             Section.CLUSTERING,
@@ -75,7 +75,7 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: endpoints of the service.",
+                            "Discovery v3: endpoints of the discovery service.",
                             ""),
                     ServerFlag.of(
                             "discovery-dial-timeout",
@@ -84,7 +84,7 @@ final class ClusteringFlags {
                             "2s",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: timeout of connecting.",
+                            "Discovery v3: connection timeout.",
                             ""),
                     ServerFlag.of(
                             "discovery-request-timeout",
@@ -93,7 +93,7 @@ final class ClusteringFlags {
                             "5s",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: timeout of a request.",
+                            "Discovery v3: request timeout.",
                             ""),
                     ServerFlag.of(
                             "discovery-keepalive-time",
@@ -102,7 +102,7 @@ final class ClusteringFlags {
                             "2s",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: time between pings.",
+                            "Discovery v3: interval between keepalive pings.",
                             ""),
                     ServerFlag.of(
                             "discovery-keepalive-timeout",
@@ -111,7 +111,7 @@ final class ClusteringFlags {
                             "6s",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: timeout of a ping.",
+                            "Discovery v3: timeout of a keepalive ping.",
                             ""),
                     ServerFlag.of(
                             "discovery-insecure-transport",
@@ -120,7 +120,7 @@ final class ClusteringFlags {
                             "true",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: no TLS.",
+                            "Discovery v3: disable TLS.",
                             ""),
                     ServerFlag.of(
                             "discovery-insecure-skip-tls-verify",
@@ -129,7 +129,7 @@ final class ClusteringFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: does not verify certificates.",
+                            "Discovery v3: skip verification of the server certificate.",
                             ""),
                     ServerFlag.of(
                             "discovery-cert",
@@ -138,7 +138,7 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: client certificate.",
+                            "Discovery v3: path of the client certificate.",
                             ""),
                     ServerFlag.of(
                             "discovery-key",
@@ -147,7 +147,7 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: key of the client certificate.",
+                            "Discovery v3: path of the client certificate's private key.",
                             ""),
                     ServerFlag.of(
                             "discovery-cacert",
@@ -156,7 +156,7 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: certificates to trust.",
+                            "Discovery v3: path of the trusted CA certificates.",
                             ""),
                     ServerFlag.of(
                             "discovery-user",
@@ -165,7 +165,7 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: user, or user:password.",
+                            "Discovery v3: user name, or user:password.",
                             ""),
                     ServerFlag.of(
                             "discovery-password",
@@ -174,7 +174,7 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Discovery v3: password of the user.",
+                            "Discovery v3: password.",
                             ""),
                     ServerFlag.of(
                             "discovery-fallback",
@@ -183,8 +183,8 @@ final class ClusteringFlags {
                             "exit",
                             "",
                             Support.SUPPORTED,
-                            "What to do when discovery fails.",
-                            "The member ends; proxy is refused."),
+                            "Behavior when discovery fails.",
+                            "Only exit is supported; proxy is rejected."),
                     ServerFlag.of(
                             "discovery-srv",
                             Section.CLUSTERING,
@@ -192,9 +192,9 @@ final class ClusteringFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "DNS domain whose SRV records name the members.",
-                            "Records under _etcd-server-ssl._tcp are https URLs, those under"
-                                    + " _etcd-server._tcp http."),
+                            "DNS domain whose SRV records list the initial members.",
+                            "Records under _etcd-server-ssl._tcp yield https URLs, and records"
+                                    + " under _etcd-server._tcp yield http URLs."),
                     ServerFlag.of(
                             "discovery-srv-name",
                             Section.CLUSTERING,
@@ -211,7 +211,7 @@ final class ClusteringFlags {
                             "true",
                             "",
                             Support.SUPPORTED,
-                            "Refuses membership changes that would lose the quorum.",
+                            "Reject membership changes that would cause a loss of quorum.",
                             ""),
                     ServerFlag.of(
                             "pre-vote",
@@ -220,7 +220,8 @@ final class ClusteringFlags {
                             "true",
                             "",
                             Support.SUPPORTED,
-                            "Elections first ask without raising the term.",
+                            "Enable Raft pre-vote, so that a member increments its term only if it"
+                                    + " can win the election.",
                             ""),
                     ServerFlag.of(
                             "auto-compaction-retention",
@@ -229,7 +230,7 @@ final class ClusteringFlags {
                             "0",
                             "",
                             Support.SUPPORTED,
-                            "How much history automatic compaction keeps; 0 is off.",
+                            "History retained by auto-compaction; 0 disables auto-compaction.",
                             ""),
                     ServerFlag.of(
                             "auto-compaction-mode",
@@ -238,8 +239,8 @@ final class ClusteringFlags {
                             "periodic",
                             "",
                             Support.SUPPORTED,
-                            "Whether the retention is a time (periodic) or a number of revisions"
-                                    + " (revision).",
+                            "Unit of --auto-compaction-retention: a duration (periodic) or a number"
+                                    + " of revisions (revision).",
                             ""),
                     ServerFlag.of(
                             "v2-deprecation",
@@ -248,7 +249,7 @@ final class ClusteringFlags {
                             "write-only",
                             "",
                             Support.NO_EFFECT,
-                            "Phase of the end of etcd's v2 store.",
+                            "Deprecation stage of etcd's v2 store.",
                             "etcd 3.7 ignores it too."));
 
     private ClusteringFlags() {}

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** The command line of {@code etcd}, which Go's {@code flag} package reads there. */
+/** Parses the {@code etcd} command line with the syntax of Go's {@code flag} package. */
 public final class CommandLine {
     private CommandLine() {}
 
     /**
-     * Flags of the arguments, checked one by one; the first bad one ends the reading.
+     * Parses and validates the arguments in order, stopping at the first invalid one.
      *
-     * @throws UsageException for a flag that is unknown or has a bad value: the process says why,
-     *     shows how, and ends with 2
+     * @throws UsageException if a flag is unknown or has an invalid value; the caller prints the
+     *     message and the usage, and exits with status 2
      */
     public static Arguments parse(List<String> arguments) throws UsageException {
         GoFlags<ServerFlag> parsed = GoFlags.parse(arguments, ServerFlags::find, ServerFlags::hint);
@@ -28,7 +28,7 @@ public final class CommandLine {
     }
 
     /**
-     * Returns the program name and the arguments without secrets.
+     * Returns the program name and the arguments with secrets redacted.
      *
      * @param redactor {@link ServerFlag#redact} or {@link ServerFlag#redactForHttp}
      */
@@ -63,8 +63,10 @@ public final class CommandLine {
     }
 
     /**
-     * @param positional the first argument that is no flag
-     * @param help whether help was asked for; nothing else counts then
+     * A parsed command line.
+     *
+     * @param positional the first argument that is not a flag
+     * @param help whether help was requested, in which case all other arguments are ignored
      */
     public record Arguments(ParsedFlags values, Optional<String> positional, boolean help) {}
 }

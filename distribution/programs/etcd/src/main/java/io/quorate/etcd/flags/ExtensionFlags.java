@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Which front ends the flags ask for, and what those may show of the flags. */
+/**
+ * Determines which HTTP extensions the flags enable, and which flag values those extensions may
+ * display.
+ */
 public final class ExtensionFlags {
     static final ServerFlag CONSOLE =
             ServerFlag.of(
@@ -16,8 +19,8 @@ public final class ExtensionFlags {
                     "true",
                     "",
                     ServerFlag.Support.SUPPORTED,
-                    "Serves the console for browsers, at /console.",
-                    "Off in the sample configuration.");
+                    "Serve the web console at /console.",
+                    "Disabled in the sample configuration.");
 
     private static final List<String> NAMES = List.of("console", "v2");
 
@@ -27,7 +30,7 @@ public final class ExtensionFlags {
         Map<String, Boolean> enabled = new HashMap<>();
         for (String name : NAMES) {
             String flag = "enable-" + name;
-            // To be on by default is not to be asked for: a build may be without it.
+            // Enabled by default does not mean required: a custom build may omit the extension.
             if (values.isSet(flag) || !values.bool(flag)) enabled.put(name, values.bool(flag));
         }
         Map<String, String> changed = new HashMap<>();

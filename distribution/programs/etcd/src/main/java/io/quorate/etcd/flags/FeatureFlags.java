@@ -6,9 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/** Flags of single features, and of those that give up safety. */
+/** Flags for individual features, and unsafe flags. */
 final class FeatureFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -18,7 +18,8 @@ final class FeatureFlags {
                             "0s",
                             "",
                             Support.SUPPORTED,
-                            "Time between two comparisons of the members' states; 0 is off.",
+                            "Interval between corruption checks, which compare the members' hashes;"
+                                    + " 0 disables them.",
                             ""),
                     ServerFlag.of(
                             "compact-hash-check-time",
@@ -27,8 +28,8 @@ final class FeatureFlags {
                             "1m",
                             "",
                             Support.SUPPORTED,
-                            "Time between two comparisons of compaction hashes.",
-                            "Used with the gate CompactHashCheck only."),
+                            "Interval between comparisons of the members' compaction hashes.",
+                            "Only used with the CompactHashCheck feature gate."),
                     ServerFlag.of(
                             "compaction-batch-limit",
                             Section.FEATURES,
@@ -36,7 +37,7 @@ final class FeatureFlags {
                             "1000",
                             "",
                             Support.SUPPORTED,
-                            "Revisions that one step of a compaction deletes.",
+                            "Maximum number of revisions deleted in one compaction batch.",
                             ""),
                     ServerFlag.of(
                             "compaction-sleep-interval",
@@ -45,9 +46,10 @@ final class FeatureFlags {
                             "10ms",
                             "",
                             Support.SUPPORTED,
-                            "Pause between two steps of a compaction.",
-                            "At least eight times the step while no other compaction waits."
-                                    + " Negative for none."),
+                            "Pause between compaction batches.",
+                            "Unless another compaction is waiting, the pause is at least eight"
+                                    + " times the duration of the batch. A negative value disables"
+                                    + " it."),
                     ServerFlag.of(
                             "peer-skip-client-san-verification",
                             Section.FEATURES,
@@ -55,8 +57,8 @@ final class FeatureFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Members may connect from addresses that their certificates do not"
-                                    + " name.",
+                            "Do not check a connecting peer's address against the SANs of its"
+                                    + " certificate.",
                             ""),
                     ServerFlag.of(
                             "watch-progress-notify-interval",
@@ -65,8 +67,8 @@ final class FeatureFlags {
                             "10m",
                             "",
                             Support.SUPPORTED,
-                            "Time between two progress notifications of a watch.",
-                            "Below 100ms counts as 100ms."),
+                            "Interval between watch progress notifications.",
+                            "Values below 100ms are raised to 100ms."),
                     ServerFlag.of(
                             "warning-apply-duration",
                             Section.FEATURES,
@@ -74,7 +76,7 @@ final class FeatureFlags {
                             "100ms",
                             "",
                             Support.SUPPORTED,
-                            "A request whose apply takes longer is logged.",
+                            "Log a warning for requests that take longer than this to apply.",
                             ""),
                     ServerFlag.of(
                             "bootstrap-defrag-threshold-megabytes",
@@ -83,8 +85,9 @@ final class FeatureFlags {
                             "0",
                             "",
                             Support.SUPPORTED,
-                            "Defragments at the start when that frees this much; 0 is off.",
-                            "In MiB, before the member serves."),
+                            "Defragment at start-up if that frees at least this many MiB; 0"
+                                    + " disables it.",
+                            "Runs before the member serves requests."),
                     ServerFlag.of(
                             "max-learners",
                             Section.FEATURES,
@@ -92,7 +95,7 @@ final class FeatureFlags {
                             "1",
                             "",
                             Support.SUPPORTED,
-                            "Learners that the cluster may have.",
+                            "Maximum number of learners in the cluster.",
                             ""),
                     ServerFlag.of(
                             "downgrade-check-time",
@@ -101,8 +104,8 @@ final class FeatureFlags {
                             "5s",
                             "",
                             Support.NO_EFFECT,
-                            "Time between two looks at a downgrade.",
-                            "Members act as soon as one is asked for."),
+                            "Interval between downgrade status checks.",
+                            "Members act on a downgrade request immediately."),
                     ServerFlag.of(
                             "snapshot-catchup-entries",
                             Section.FEATURES,
@@ -110,7 +113,8 @@ final class FeatureFlags {
                             "5000",
                             "",
                             Support.SUPPORTED,
-                            "Log entries kept behind a checkpoint for slow members.",
+                            "Number of Raft log entries retained before a checkpoint, so that slow"
+                                    + " followers can catch up.",
                             ""),
                     ServerFlag.of(
                             "force-new-cluster",
@@ -119,7 +123,7 @@ final class FeatureFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Makes a cluster of one from the data of a member.",
+                            "Start a new single-member cluster from this member's data.",
                             ""),
                     ServerFlag.of(
                             "unsafe-no-fsync",
@@ -128,8 +132,8 @@ final class FeatureFlags {
                             "false",
                             "",
                             Support.NO_EFFECT,
-                            "Lets acknowledged writes be lost for speed.",
-                            "Nothing is made unsafe: this server forces all the same."));
+                            "Disable fsync, at the risk of losing acknowledged writes.",
+                            "This server always calls fsync."));
 
     private FeatureFlags() {}
 }

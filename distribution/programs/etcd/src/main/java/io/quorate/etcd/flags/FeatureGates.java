@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The value of {@code --feature-gates} (FL-100). */
+/** Parses and validates the value of {@code --feature-gates}. */
 public final class FeatureGates {
-    /** Every gate of etcd 3.7 and its default. */
+    /** All feature gates of etcd 3.7, with their defaults. */
     private static final Map<String, Boolean> DEFAULTS =
             Map.ofEntries(
                     Map.entry("AllAlpha", false),
@@ -30,7 +30,7 @@ public final class FeatureGates {
     private static final Set<String> BETA =
             Set.of("AllBeta", "FastLeaseKeepAlive", "TxnModeWriteWithSharedBuffer");
 
-    /** Gates that this release serves at any value; the others at their default only. */
+    /** Gates that this release implements. The others are accepted only at their default. */
     private static final Set<String> SUPPORTED =
             Set.of(
                     "CompactHashCheck",
@@ -41,9 +41,9 @@ public final class FeatureGates {
     private FeatureGates() {}
 
     /**
-     * Refuses what this release does not have, and gates that do not fit each other.
+     * Rejects unsupported gates and invalid combinations.
      *
-     * @param text a valid value
+     * @param text a syntactically valid flag value
      */
     public static void check(String text) {
         for (String gate : nonDefault(text).keySet()) {
@@ -65,9 +65,9 @@ public final class FeatureGates {
     }
 
     /**
-     * All gates with their stage, sorted by name.
+     * Returns all gates with their stage and value, sorted by name.
      *
-     * @param text a valid value
+     * @param text a syntactically valid flag value
      */
     public static List<Feature> list(String text) {
         return DEFAULTS.keySet().stream()
@@ -80,7 +80,10 @@ public final class FeatureGates {
         return BETA.contains(gate) ? "BETA" : "ALPHA";
     }
 
-    /** The gates that are not at their default, sorted; empty when all are. */
+    /**
+     * Returns the gates that differ from their default as sorted, comma-separated pairs; empty if
+     * there are none.
+     */
     public static String normalize(String text) {
         StringBuilder result = new StringBuilder();
         nonDefault(text)
@@ -109,7 +112,9 @@ public final class FeatureGates {
     }
 
     /**
-     * @param text a valid value
+     * Returns whether a gate is enabled.
+     *
+     * @param text a syntactically valid flag value
      */
     public static boolean isEnabled(String gate, String text) {
         return nonDefault(text).getOrDefault(gate, DEFAULTS.get(gate));

@@ -5,34 +5,32 @@ import io.quorate.etcd.flags.ServerFlag.Section;
 
 import java.util.List;
 
-/** What {@code etcd --help} prints. */
+/** The output of {@code etcd --help}. */
 public final class HelpText {
-    /** Goes to standard error with every mistake on the command line. */
+    /** Printed to standard error with every command-line error. */
     public static final String USAGE =
-            """
-            Usage:
+"""
+Usage:
 
-              etcd [flags]
-                Starts a member of a cluster.
+  etcd [flags]
+    Start a cluster member.
 
-              etcd --version
-                Prints the version.
+  etcd --version
+    Print the version.
 
-              etcd -h | --help
-                Prints all flags.
+  etcd -h | --help
+    Print all flags.
 
-              etcd --config-file FILE
-                Starts a member with the configuration of a YAML file; other flags and the environment are then ignored. Durations are whole nanoseconds in the file (600000000000 for 10m).
+  etcd --config-file FILE
+    Start a member configured by a YAML file. Other flags and environment variables are ignored. Durations in the file are integer nanoseconds (600000000000 for 10m).
 
-              etcd plugins
-                Lists the plugins that are installed.
-            """;
+  etcd plugins
+    List the installed plugins.
+""";
 
     private HelpText() {}
 
-    /**
-     * All flags by section, each with its default, its sentence and what this release makes of it.
-     */
+    /** Returns all flags by section, each with its default, description and support status. */
     public static String flags(DistributionConfig distribution) {
         StringBuilder text = new StringBuilder();
         for (Section section : Section.values()) {
@@ -56,8 +54,8 @@ public final class HelpText {
         if (!flag.note().isEmpty()) text.append(' ').append(flag.note());
         switch (flag.support()) {
             case SUPPORTED -> {}
-            case NO_EFFECT -> text.append(" (Accepted; no effect in this release.)");
-            case DEFAULT_ONLY -> text.append(" (This release takes the default only.)");
+            case NO_EFFECT -> text.append(" (Accepted, but has no effect in this release.)");
+            case DEFAULT_ONLY -> text.append(" (This release supports only the default value.)");
         }
         text.append('\n');
     }

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Flags that older releases of etcd had. */
+/** Flags of earlier etcd releases. */
 final class LegacyFlags {
-    /** Flags of etcd 0.x and 2.0 that etcd still takes and drops (FX-07). */
+    /** Flags of etcd 0.x and 2.0 that etcd still accepts and ignores. */
     static final Set<String> IGNORED =
             Set.of(
                     "cluster-active-size",
@@ -29,7 +29,7 @@ final class LegacyFlags {
                     "test.coverprofile",
                     "test.outputdir");
 
-    /** Flags that etcd 3.7 no longer has and that work here (FX-03), in the order of the help. */
+    /** Flags that etcd 3.7 has removed but this server supports, in help order. */
     static final List<ServerFlag> SUPPORTED =
             List.of(
                     ServerFlag.of(
@@ -39,9 +39,9 @@ final class LegacyFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "URL at which the members of a new cluster meet.",
-                            "A token of a registry, or a directory of any server with the keys of"
-                                    + " the v2 API."),
+                            "Discovery v2: URL used to bootstrap the cluster.",
+                            "Either a token URL of a discovery registry or a key directory on any"
+                                    + " server with the v2 API."),
                     ServerFlag.of(
                             "discovery-proxy",
                             Section.LEGACY,
@@ -49,18 +49,18 @@ final class LegacyFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "HTTP proxy on the way to that URL.",
+                            "Discovery v2: HTTP proxy for the discovery URL.",
                             ""));
 
-    /** What to tell users of flags that etcd 3.7 no longer has (FX-01 to FX-10). */
+    /** Hints for flags that etcd 3.7 has removed, by flag name. */
     static final Map<String, String> REMOVED =
             Map.ofEntries(
-                    Map.entry("proxy", "the v2 proxy ended with etcd 3.5"),
-                    Map.entry("proxy-failure-wait", "the v2 proxy ended with etcd 3.5"),
-                    Map.entry("proxy-refresh-interval", "the v2 proxy ended with etcd 3.5"),
-                    Map.entry("proxy-dial-timeout", "the v2 proxy ended with etcd 3.5"),
-                    Map.entry("proxy-write-timeout", "the v2 proxy ended with etcd 3.5"),
-                    Map.entry("proxy-read-timeout", "the v2 proxy ended with etcd 3.5"),
+                    Map.entry("proxy", "the v2 proxy was removed after etcd 3.5"),
+                    Map.entry("proxy-failure-wait", "the v2 proxy was removed after etcd 3.5"),
+                    Map.entry("proxy-refresh-interval", "the v2 proxy was removed after etcd 3.5"),
+                    Map.entry("proxy-dial-timeout", "the v2 proxy was removed after etcd 3.5"),
+                    Map.entry("proxy-write-timeout", "the v2 proxy was removed after etcd 3.5"),
+                    Map.entry("proxy-read-timeout", "the v2 proxy was removed after etcd 3.5"),
                     Map.entry("ca-file", "use --trusted-ca-file and --client-cert-auth"),
                     Map.entry(
                             "peer-ca-file",

@@ -6,9 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/** Flags of one member by itself: where it keeps its data, where it listens, what it takes. */
+/** Flags for a single member: storage locations, listen addresses and request limits. */
 final class MemberFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -18,7 +18,7 @@ final class MemberFlags {
                             "default",
                             "",
                             Support.SUPPORTED,
-                            "Name of this member, shown to people and used to find it in"
+                            "Human-readable name of this member, which identifies it in"
                                     + " --initial-cluster.",
                             ""),
                     ServerFlag.of(
@@ -28,7 +28,7 @@ final class MemberFlags {
                             "",
                             "${name}.etcd",
                             Support.SUPPORTED,
-                            "Directory of everything this member stores.",
+                            "Path of the data directory.",
                             ""),
                     ServerFlag.of(
                             "wal-dir",
@@ -37,8 +37,9 @@ final class MemberFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Directory of the Raft log, when it shall have a disk of its own.",
-                            "Empty means member/log in the data directory."),
+                            "Path of a separate directory for the write-ahead log (WAL), typically"
+                                    + " on a dedicated disk.",
+                            "Defaults to member/log in the data directory."),
                     ServerFlag.of(
                             "snapshot-count",
                             Section.MEMBER,
@@ -46,9 +47,9 @@ final class MemberFlags {
                             "10000",
                             "",
                             Support.SUPPORTED,
-                            "Applied entries between two checkpoints of the state.",
-                            "They must have 32 MiB together, or there must be twenty times as"
-                                    + " many."),
+                            "Number of applied entries between checkpoints of the state.",
+                            "A checkpoint is deferred until these entries total 32 MiB or their"
+                                    + " number reaches twenty times this value."),
                     ServerFlag.of(
                             "heartbeat-interval",
                             Section.MEMBER,
@@ -56,7 +57,7 @@ final class MemberFlags {
                             "100",
                             "",
                             Support.SUPPORTED,
-                            "Milliseconds between two heartbeats of the leader.",
+                            "Interval between leader heartbeats, in milliseconds.",
                             ""),
                     ServerFlag.of(
                             "election-timeout",
@@ -65,8 +66,9 @@ final class MemberFlags {
                             "1000",
                             "",
                             Support.SUPPORTED,
-                            "Milliseconds without a leader before an election.",
-                            "At least five heartbeats, at most 50000."),
+                            "Time without a leader after which a member starts an election, in"
+                                    + " milliseconds.",
+                            "Must be at least five heartbeat intervals and at most 50000."),
                     ServerFlag.of(
                             "initial-election-tick-advance",
                             Section.MEMBER,
@@ -74,9 +76,9 @@ final class MemberFlags {
                             "true",
                             "",
                             Support.SUPPORTED,
-                            "Shortens the wait before the first election: all but two heartbeats"
-                                    + " are not waited for once two other members are connected.",
-                            "A member that is alone never waits."),
+                            "Shorten the first election timeout to two heartbeat intervals once two"
+                                    + " other members are connected.",
+                            "A single-member cluster never waits."),
                     ServerFlag.of(
                             "listen-peer-urls",
                             Section.MEMBER,
@@ -84,8 +86,8 @@ final class MemberFlags {
                             "http://localhost:2380",
                             "",
                             Support.SUPPORTED,
-                            "Where to listen for other members.",
-                            "IP addresses or localhost, http or https; or unix://PATH and"
+                            "URLs on which to listen for peer traffic.",
+                            "Use http or https with an IP address or localhost, or unix://PATH or"
                                     + " unixs://PATH."),
                     ServerFlag.of(
                             "listen-client-urls",
@@ -94,9 +96,9 @@ final class MemberFlags {
                             "http://localhost:2379",
                             "",
                             Support.SUPPORTED,
-                            "Where to listen for clients, gRPC and HTTP alike.",
-                            "IP addresses or localhost, http or https; or unix://PATH and"
-                                    + " unixs://PATH. Needs --advertise-client-urls."),
+                            "URLs on which to listen for client traffic, both gRPC and HTTP.",
+                            "Use http or https with an IP address or localhost, or unix://PATH or"
+                                    + " unixs://PATH. Requires --advertise-client-urls."),
                     ServerFlag.of(
                             "listen-client-http-urls",
                             Section.MEMBER,
@@ -104,10 +106,10 @@ final class MemberFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Where to listen for HTTP alone; --listen-client-urls then has gRPC"
-                                    + " alone.",
-                            "IP addresses, localhost or sockets as with --listen-client-urls, and"
-                                    + " none of its addresses."),
+                            "URLs on which to listen for HTTP client traffic only;"
+                                    + " --listen-client-urls then serves only gRPC.",
+                            "Same syntax as --listen-client-urls; the two must not share an"
+                                    + " address."),
                     ServerFlag.of(
                             "max-snapshots",
                             Section.MEMBER,
@@ -115,8 +117,8 @@ final class MemberFlags {
                             "5",
                             "",
                             Support.NO_EFFECT,
-                            "Old snapshot files to keep (0 keeps all).",
-                            "The storage plugin decides what it keeps."),
+                            "Maximum number of snapshot files to retain (0 is unlimited).",
+                            "The storage plugin manages its own retention."),
                     ServerFlag.of(
                             "max-wals",
                             Section.MEMBER,
@@ -124,8 +126,8 @@ final class MemberFlags {
                             "5",
                             "",
                             Support.NO_EFFECT,
-                            "Old log files to keep (0 keeps all).",
-                            "The storage plugin decides what it keeps."),
+                            "Maximum number of WAL files to retain (0 is unlimited).",
+                            "The storage plugin manages its own retention."),
                     ServerFlag.of(
                             "memory-mlock",
                             Section.MEMBER,
@@ -133,9 +135,9 @@ final class MemberFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Locks the pages of the server in memory.",
-                            "Linux alone; the whole process, which must be allowed to lock any"
-                                    + " amount (LimitMEMLOCK=infinity)."),
+                            "Lock the server's memory to prevent swapping.",
+                            "Linux only. Locks the whole process, so the limit on locked memory"
+                                    + " must be lifted (LimitMEMLOCK=infinity)."),
                     ServerFlag.of(
                             "quota-backend-bytes",
                             Section.MEMBER,
@@ -143,7 +145,8 @@ final class MemberFlags {
                             "0",
                             "",
                             Support.SUPPORTED,
-                            "Size of the state at which writes are refused; 0 means 2 GiB.",
+                            "Storage quota in bytes, above which writes are rejected; 0 means 2"
+                                    + " GiB.",
                             ""),
                     ServerFlag.of(
                             "backend-bbolt-freelist-type",
@@ -152,8 +155,8 @@ final class MemberFlags {
                             "map",
                             "",
                             Support.NO_EFFECT,
-                            "Free list of etcd's bbolt file.",
-                            "There is no bbolt file."),
+                            "Freelist type of etcd's bbolt backend.",
+                            "This server does not store its data in bbolt."),
                     ServerFlag.of(
                             "backend-batch-interval",
                             Section.MEMBER,
@@ -161,8 +164,8 @@ final class MemberFlags {
                             "",
                             "",
                             Support.NO_EFFECT,
-                            "How long etcd's bbolt gathers writes.",
-                            "There is no bbolt file."),
+                            "Maximum time for which etcd's bbolt backend batches writes.",
+                            "This server does not store its data in bbolt."),
                     ServerFlag.of(
                             "backend-batch-limit",
                             Section.MEMBER,
@@ -170,8 +173,8 @@ final class MemberFlags {
                             "0",
                             "",
                             Support.NO_EFFECT,
-                            "How many writes etcd's bbolt gathers.",
-                            "There is no bbolt file."),
+                            "Maximum number of writes that etcd's bbolt backend batches.",
+                            "This server does not store its data in bbolt."),
                     ServerFlag.of(
                             "max-txn-ops",
                             Section.MEMBER,
@@ -179,7 +182,7 @@ final class MemberFlags {
                             "128",
                             "",
                             Support.SUPPORTED,
-                            "Operations that one transaction may have.",
+                            "Maximum number of operations in a transaction.",
                             ""),
                     ServerFlag.of(
                             "max-request-bytes",
@@ -188,7 +191,7 @@ final class MemberFlags {
                             "1572864",
                             "",
                             Support.SUPPORTED,
-                            "Bytes that one request may have.",
+                            "Maximum size of a client request, in bytes.",
                             ""),
                     ServerFlag.of(
                             "max-concurrent-streams",
@@ -197,7 +200,7 @@ final class MemberFlags {
                             "4294967295",
                             "math.MaxUint32",
                             Support.SUPPORTED,
-                            "Calls that one connection may have open at a time.",
+                            "Maximum number of concurrent streams per client connection.",
                             ""),
                     ServerFlag.of(
                             "grpc-keepalive-min-time",
@@ -206,7 +209,7 @@ final class MemberFlags {
                             "5s",
                             "",
                             Support.SUPPORTED,
-                            "What a client must leave between two pings.",
+                            "Minimum interval that a client must leave between keepalive pings.",
                             ""),
                     ServerFlag.of(
                             "grpc-keepalive-interval",
@@ -215,7 +218,7 @@ final class MemberFlags {
                             "2h",
                             "",
                             Support.SUPPORTED,
-                            "Silence of a client after which the server pings it (0 never does).",
+                            "Idle time after which the server pings a client (0 disables pings).",
                             ""),
                     ServerFlag.of(
                             "grpc-keepalive-timeout",
@@ -224,8 +227,8 @@ final class MemberFlags {
                             "20s",
                             "",
                             Support.SUPPORTED,
-                            "How long the server waits for the answer to its ping (0 does not"
-                                    + " ping).",
+                            "Time to wait for the response to a keepalive ping before closing the"
+                                    + " connection (0 disables pings).",
                             ""),
                     ServerFlag.of(
                             "socket-reuse-port",
@@ -234,8 +237,9 @@ final class MemberFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Lets several processes listen on one port (SO_REUSEPORT).",
-                            "Client, metrics and peer addresses."),
+                            "Set SO_REUSEPORT, so that several processes can listen on the same"
+                                    + " port.",
+                            "Applies to client, metrics and peer listeners."),
                     ServerFlag.of(
                             "socket-reuse-address",
                             Section.MEMBER,
@@ -243,8 +247,8 @@ final class MemberFlags {
                             "false",
                             "",
                             Support.NO_EFFECT,
-                            "Lets a port be bound that is in TIME_WAIT (SO_REUSEADDR).",
-                            "Always on here."),
+                            "Set SO_REUSEADDR, so that a port in the TIME_WAIT state can be bound.",
+                            "This server always sets it."),
                     ServerFlag.of(
                             "enable-grpc-gateway",
                             Section.MEMBER,
@@ -252,7 +256,7 @@ final class MemberFlags {
                             "true",
                             "",
                             Support.SUPPORTED,
-                            "Serves the API as JSON, below /v3.",
+                            "Serve the v3 API as JSON over HTTP under /v3.",
                             ""),
                     ServerFlag.of(
                             "enable-v2",
@@ -261,8 +265,8 @@ final class MemberFlags {
                             "true",
                             "",
                             Support.SUPPORTED,
-                            "Serves the v2 API, below /v2.",
-                            "Off for Kubernetes, which does not use it."),
+                            "Serve the v2 API under /v2.",
+                            "Can be disabled for Kubernetes, which does not use it."),
                     ServerFlag.of(
                             "raft-read-timeout",
                             Section.MEMBER,
@@ -270,8 +274,8 @@ final class MemberFlags {
                             "5s",
                             "",
                             Support.NO_EFFECT,
-                            "Read timeout of connections between members.",
-                            "The transport plugin sets its own."),
+                            "Read timeout of peer connections.",
+                            "The transport plugin has its own timeout settings."),
                     ServerFlag.of(
                             "raft-write-timeout",
                             Section.MEMBER,
@@ -279,8 +283,8 @@ final class MemberFlags {
                             "5s",
                             "",
                             Support.NO_EFFECT,
-                            "Write timeout of connections between members.",
-                            "The transport plugin sets its own."),
+                            "Write timeout of peer connections.",
+                            "The transport plugin has its own timeout settings."),
                     ServerFlag.of(
                             "feature-gates",
                             Section.MEMBER,
@@ -288,10 +292,10 @@ final class MemberFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Switches for features in trial, A=true,B=false.",
+                            "Feature gates for experimental features, for example A=true,B=false.",
                             "CompactHashCheck, InitialCorruptCheck, LeaseCheckpoint and"
-                                    + " LeaseCheckpointPersist may be switched; the others may be"
-                                    + " named at their default."),
+                                    + " LeaseCheckpointPersist are supported; the other gates are"
+                                    + " accepted only at their default."),
                     ServerFlag.of(
                             "config-file",
                             Section.MEMBER,
@@ -299,9 +303,9 @@ final class MemberFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "YAML file with the configuration; flags and environment are then"
-                                    + " ignored.",
-                            "Durations are whole nanoseconds in the file."),
+                            "Path of a YAML configuration file. If set, other flags and environment"
+                                    + " variables are ignored.",
+                            "Durations in the file are integer nanoseconds."),
                     ServerFlag.of(
                             "version",
                             Section.MEMBER,
@@ -309,7 +313,7 @@ final class MemberFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Prints the version and ends.",
+                            "Print the version and exit.",
                             ""));
 
     private MemberFlags() {}

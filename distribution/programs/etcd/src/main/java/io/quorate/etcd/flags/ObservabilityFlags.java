@@ -6,9 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/** Flags about what is seen of a running member: metrics, logs, traces. */
+/** Flags for metrics, logging and tracing. */
 final class ObservabilityFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -18,8 +18,8 @@ final class ObservabilityFlags {
                             "false",
                             "",
                             Support.NO_EFFECT,
-                            "Serves profiles of the process to clients.",
-                            "The JDK has better ones: jcmd PID JFR.start duration=60s"
+                            "Serve runtime profiles on the client URLs.",
+                            "Use Java Flight Recorder instead: jcmd PID JFR.start duration=60s"
                                     + " filename=/tmp/member.jfr"),
                     ServerFlag.of(
                             "metrics",
@@ -28,8 +28,8 @@ final class ObservabilityFlags {
                             "basic",
                             "",
                             Support.SUPPORTED,
-                            "Detail of the metrics, basic or extensive: the duration of every"
-                                    + " call.",
+                            "Level of detail of the Prometheus metrics: basic, or extensive to add"
+                                    + " a latency histogram for every gRPC method.",
                             ""),
                     ServerFlag.of(
                             "listen-metrics-urls",
@@ -38,8 +38,9 @@ final class ObservabilityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Where else to serve /metrics and /health.",
-                            "IP addresses or localhost; http or https."),
+                            "Additional URLs on which to serve /metrics and /health.",
+                            "The host must be an IP address or localhost, and the scheme http or"
+                                    + " https."),
                     ServerFlag.of(
                             "logger",
                             Section.LOGGING,
@@ -47,7 +48,7 @@ final class ObservabilityFlags {
                             "zap",
                             "",
                             Support.SUPPORTED,
-                            "Form of the log; zap is the only one.",
+                            "Logger to use; only zap is supported.",
                             ""),
                     ServerFlag.of(
                             "log-outputs",
@@ -56,9 +57,9 @@ final class ObservabilityFlags {
                             "default",
                             "",
                             Support.SUPPORTED,
-                            "Where log lines go: default, stderr, stdout, files.",
-                            "systemd/journal comes with a later release; under systemd stderr ends"
-                                    + " in the journal."),
+                            "Log destinations: default, stderr, stdout or file paths.",
+                            "systemd/journal is not supported yet; under systemd, stderr goes to"
+                                    + " the journal."),
                     ServerFlag.of(
                             "log-level",
                             Section.LOGGING,
@@ -66,7 +67,7 @@ final class ObservabilityFlags {
                             "info",
                             "",
                             Support.SUPPORTED,
-                            "Least level that is logged: debug, info, warn, error, panic or fatal.",
+                            "Minimum log level: debug, info, warn, error, panic or fatal.",
                             ""),
                     ServerFlag.of(
                             "log-format",
@@ -75,7 +76,7 @@ final class ObservabilityFlags {
                             "json",
                             "",
                             Support.SUPPORTED,
-                            "How log lines look, json or console.",
+                            "Log format: json or console.",
                             ""),
                     ServerFlag.of(
                             "enable-log-rotation",
@@ -84,9 +85,9 @@ final class ObservabilityFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Starts new log files by size or age.",
-                            "Needs a single file in --log-outputs. Old files get the time into"
-                                    + " their names."),
+                            "Rotate the log file by size or age.",
+                            "Requires exactly one file in --log-outputs. Rotated files have a"
+                                    + " timestamp in their name."),
                     ServerFlag.of(
                             "log-rotation-config-json",
                             Section.LOGGING,
@@ -95,8 +96,8 @@ final class ObservabilityFlags {
                                     + " false, \"compress\": false}",
                             "",
                             Support.SUPPORTED,
-                            "Size, age and number of the log files of the rotation.",
-                            "Used with --enable-log-rotation only. maxsize in MiB, maxage in"
+                            "Log rotation settings: maximum size, age and number of files.",
+                            "Only used with --enable-log-rotation. maxsize is in MiB and maxage in"
                                     + " days."),
                     ServerFlag.of(
                             "warning-unary-request-duration",
@@ -105,7 +106,7 @@ final class ObservabilityFlags {
                             "300ms",
                             "",
                             Support.SUPPORTED,
-                            "A call that takes longer is logged.",
+                            "Log a warning for unary requests that take longer than this.",
                             ""),
                     ServerFlag.of(
                             "enable-distributed-tracing",
@@ -114,9 +115,9 @@ final class ObservabilityFlags {
                             "false",
                             "",
                             Support.NO_EFFECT,
-                            "Sends traces to a collector.",
-                            "No traces are sent; --metrics=extensive has the duration of every"
-                                    + " call."),
+                            "Export traces to a collector.",
+                            "No traces are exported; use --metrics=extensive for request"
+                                    + " latencies."),
                     ServerFlag.of(
                             "distributed-tracing-address",
                             Section.TRACING,
@@ -124,8 +125,8 @@ final class ObservabilityFlags {
                             "localhost:4317",
                             "",
                             Support.NO_EFFECT,
-                            "Address of the collector.",
-                            "Used with --enable-distributed-tracing only."),
+                            "Address of the trace collector.",
+                            "Only used with --enable-distributed-tracing."),
                     ServerFlag.of(
                             "distributed-tracing-service-name",
                             Section.TRACING,
@@ -133,8 +134,8 @@ final class ObservabilityFlags {
                             "etcd",
                             "",
                             Support.NO_EFFECT,
-                            "Service name in the traces.",
-                            "Used with --enable-distributed-tracing only."),
+                            "Service name reported in traces.",
+                            "Only used with --enable-distributed-tracing."),
                     ServerFlag.of(
                             "distributed-tracing-instance-id",
                             Section.TRACING,
@@ -142,8 +143,8 @@ final class ObservabilityFlags {
                             "",
                             "",
                             Support.NO_EFFECT,
-                            "Instance name in the traces.",
-                            "Used with --enable-distributed-tracing only."),
+                            "Instance ID reported in traces.",
+                            "Only used with --enable-distributed-tracing."),
                     ServerFlag.of(
                             "distributed-tracing-sampling-rate",
                             Section.TRACING,
@@ -151,8 +152,8 @@ final class ObservabilityFlags {
                             "0",
                             "",
                             Support.NO_EFFECT,
-                            "Traces sent out of a million.",
-                            "Used with --enable-distributed-tracing only."));
+                            "Number of traces sampled per million.",
+                            "Only used with --enable-distributed-tracing."));
 
     private ObservabilityFlags() {}
 }

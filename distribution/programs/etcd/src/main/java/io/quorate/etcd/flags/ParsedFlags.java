@@ -15,15 +15,21 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What the flags were set to, and their defaults where they were not. Used by one thread. */
+/**
+ * The values of all flags, falling back to the defaults for those that are not set. Not
+ * thread-safe.
+ */
 public final class ParsedFlags {
     private final Map<String, String> explicit = new LinkedHashMap<>();
     private final Map<String, Map<String, Map<String, String>>> settings = new TreeMap<>();
 
-    /** Other defaults than the table's, for a program that is a member with these. */
+    /**
+     * Overrides of the defaults in {@link ServerFlags}, for subcommands that run a specialized
+     * member.
+     */
     private Map<String, String> defaults = Map.of();
 
-    /** From now on flags that were not set have these values, by name. */
+    /** Overrides the defaults of flags, by name. */
     public void overrideDefaults(Map<String, String> overrides) {
         defaults = overrides;
     }
@@ -33,9 +39,10 @@ public final class ParsedFlags {
     }
 
     /**
-     * The last of several values counts, but for settings, which add up.
+     * Sets a flag. The last value wins, except for plugin settings, which accumulate.
      *
-     * @throws io.quorate.api.common.InvalidValueException for text that is not of the flag's type
+     * @throws io.quorate.api.common.InvalidValueException if the value is invalid for the flag's
+     *     type
      */
     public void set(ServerFlag flag, String text) {
         flag.type().canonicalize(text);
@@ -49,7 +56,7 @@ public final class ParsedFlags {
         }
     }
 
-    /** Names of the flags that were set, in that order. */
+    /** Returns the names of the flags that were set, in the order in which they were set. */
     public Set<String> names() {
         return explicit.keySet();
     }
@@ -76,7 +83,7 @@ public final class ParsedFlags {
         return text.isEmpty() ? Duration.ZERO : GoDurations.parse(text);
     }
 
-    /** The parts between commas, without doubles. */
+    /** Returns the comma-separated elements of a value, without duplicates. */
     public List<String> list(String name) {
         String text = string(name);
         return text.isEmpty()
@@ -85,11 +92,11 @@ public final class ParsedFlags {
     }
 
     /**
-     * What a flag sets for the one plugin of its kind.
+     * Returns the settings of the selected plugin.
      *
-     * @param kind what people call it
-     * @param selectingFlag the flag that names the plugin
-     * @throws ConfigException for settings of another plugin
+     * @param kind the plugin kind, for error messages
+     * @param selectingFlag the flag that selects the plugin
+     * @throws ConfigException if there are settings for another plugin
      */
     public Map<String, String> pluginSettings(
             String plugin, String name, String kind, String selectingFlag) {
@@ -97,13 +104,13 @@ public final class ParsedFlags {
         for (String other : byPlugin.keySet()) {
             if (other.equals(plugin)) continue;
             throw new ConfigException(
-                    "--%s is about the %s \"%s\", but --%s is \"%s\""
+                    "--%s refers to the %s \"%s\", but --%s is \"%s\""
                             .formatted(name, kind, other, selectingFlag, plugin));
         }
         return byPlugin.getOrDefault(plugin, Map.of());
     }
 
-    /** What a flag sets for plugins, by plugin. */
+    /** Returns the values of a settings flag, by plugin name. */
     public Map<String, Map<String, String>> settings(String name) {
         return settings.getOrDefault(name, Map.of());
     }

@@ -6,9 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/** Flags that etcd does not have: which plugins make up this member. */
+/** Flags that select and configure plugins. etcd has no equivalents. */
 final class PluginFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -18,7 +18,7 @@ final class PluginFlags {
                             "file",
                             "",
                             Support.SUPPORTED,
-                            "Plugin that holds the Raft log.",
+                            "Storage plugin for the Raft log.",
                             ""),
                     ServerFlag.of(
                             "storage-state",
@@ -27,7 +27,7 @@ final class PluginFlags {
                             "file",
                             "",
                             Support.SUPPORTED,
-                            "Plugin that holds the state.",
+                            "Storage plugin for the state store.",
                             ""),
                     ServerFlag.of(
                             "storage-setting",
@@ -36,17 +36,19 @@ final class PluginFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "A setting of a storage plugin, such as file.log.segment-bytes=1048576;"
-                                    + " may be repeated.",
-                            "In the file: a map from plugin to a map of settings."),
+                            "Setting of a storage plugin, for example"
+                                    + " file.log.segment-bytes=1048576. Can be repeated.",
+                            "In the configuration file, use a map from plugin name to a map of"
+                                    + " settings."),
                     ServerFlag.of(
                             "plugins-dir",
                             Section.STORAGE,
                             Type.STRING,
                             "",
-                            "plugins beside lib",
+                            "plugins in the installation directory",
                             Support.SUPPORTED,
-                            "Directory with one directory of jars for each further plugin.",
+                            "Directory of additional plugins, with one subdirectory of jars per"
+                                    + " plugin.",
                             ""),
                     ServerFlag.of(
                             "plugins",
@@ -55,9 +57,9 @@ final class PluginFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Plugins that must be there, such as rocks:1.0.0, or the start is"
-                                    + " refused.",
-                            "The version may be left out."),
+                            "Plugins that must be installed for the server to start, for example"
+                                    + " rocks:1.0.0.",
+                            "The version is optional."),
                     ServerFlag.of(
                             "transport",
                             Section.STORAGE,
@@ -65,8 +67,9 @@ final class PluginFlags {
                             "tcp",
                             "",
                             Support.SUPPORTED,
-                            "Plugin that carries messages between members: tcp, http2, or rafthttp"
-                                    + " beside members of etcd; the same in all of them.",
+                            "Transport plugin for peer traffic: tcp, http2, or rafthttp for a"
+                                    + " cluster that includes etcd members. All members must use the"
+                                    + " same transport.",
                             ""),
                     ServerFlag.of(
                             "transport-setting",
@@ -75,19 +78,21 @@ final class PluginFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "A setting of the transport, such as tcp.idle-timeout=10s; may be"
-                                    + " repeated.",
-                            "In the file: a map from plugin to a map of settings."),
+                            "Setting of the transport plugin, for example tcp.idle-timeout=10s. Can"
+                                    + " be repeated.",
+                            "In the configuration file, use a map from plugin name to a map of"
+                                    + " settings."),
                     ServerFlag.of(
                             "discovery-plugin",
                             Section.STORAGE,
                             Type.STRING,
                             "",
-                            "by the flags for discovery",
+                            "derived from the discovery flags",
                             Support.SUPPORTED,
-                            "Plugin that finds the members of a new cluster.",
-                            "Not read later. etcd's own flags choose ours by themselves:"
-                                    + " --initial-cluster is static."),
+                            "Discovery plugin that resolves the initial cluster membership.",
+                            "Ignored once the data directory is initialized. etcd's discovery flags"
+                                    + " select a built-in plugin; for example, --initial-cluster"
+                                    + " selects static."),
                     ServerFlag.of(
                             "discovery-setting",
                             Section.STORAGE,
@@ -95,8 +100,10 @@ final class PluginFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "A setting of the discovery, such as acme.region=eu; may be repeated.",
-                            "In the file: a map from plugin to a map of settings."),
+                            "Setting of the discovery plugin, for example acme.region=eu. Can be"
+                                    + " repeated.",
+                            "In the configuration file, use a map from plugin name to a map of"
+                                    + " settings."),
                     ServerFlag.of(
                             "discovery-service-path",
                             Section.STORAGE,
@@ -104,17 +111,18 @@ final class PluginFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Path at which members of new clusters can meet here, such as"
-                                    + " /discovery.",
-                            "Empty serves no registry. `etcd discovery start` has / for it."),
+                            "URL path at which to serve a discovery registry for bootstrapping"
+                                    + " other clusters, for example /discovery.",
+                            "Empty disables the registry. `etcd discovery start` uses /."),
                     ServerFlag.of(
                             "discovery-service-url",
                             Section.STORAGE,
                             Type.STRING,
                             "",
-                            "as the client asks",
+                            "derived from the request",
                             Support.SUPPORTED,
-                            "URL of that registry, for the answers of its /new.",
+                            "Public URL of the discovery registry, used in the responses of its"
+                                    + " /new endpoint.",
                             ""),
                     ServerFlag.of(
                             "discovery-service-max-age",
@@ -123,7 +131,7 @@ final class PluginFlags {
                             "168h",
                             "",
                             Support.SUPPORTED,
-                            "How long a token of that registry lives.",
+                            "Lifetime of a token in the discovery registry.",
                             ""),
                     ServerFlag.of(
                             "discovery-service-rate",
@@ -132,7 +140,8 @@ final class PluginFlags {
                             "100",
                             "",
                             Support.SUPPORTED,
-                            "New tokens that one address gets within an hour.",
+                            "Maximum number of discovery tokens that one client address can create"
+                                    + " per hour.",
                             ""));
 
     private PluginFlags() {}

@@ -6,9 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/** Flags that etcd does not have: who is told of clients' calls, and how many they may make. */
+/** Flags for audit logging and rate limits. etcd has no equivalents. */
 final class PolicyFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -18,9 +18,9 @@ final class PolicyFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "File that gets a line of JSON for each call that changes something or"
-                                    + " is refused.",
-                            "Empty writes none."),
+                            "Path of the audit log, which gets one JSON line for each write request"
+                                    + " and each denied request.",
+                            "Empty disables the audit log file."),
                     ServerFlag.of(
                             "audit-log-calls",
                             Section.POLICY,
@@ -28,8 +28,9 @@ final class PolicyFlags {
                             "writes",
                             "",
                             Support.SUPPORTED,
-                            "Which calls the audit log tells, writes or all.",
-                            "With writes also those that are refused for the want of a right."),
+                            "Requests to audit: writes or all.",
+                            "The value writes also covers requests that fail authentication or"
+                                    + " authorization."),
                     ServerFlag.of(
                             "audit-log-rotation-config-json",
                             Section.POLICY,
@@ -38,9 +39,9 @@ final class PolicyFlags {
                                     + " false, \"compress\": false}",
                             "",
                             Support.SUPPORTED,
-                            "Size, age and number of the files of the audit log, as with"
+                            "Rotation settings for the audit log, in the format of"
                                     + " --log-rotation-config-json.",
-                            "maxsize in MiB, maxage in days; 0 keeps all old files."),
+                            "maxsize is in MiB and maxage in days; 0 keeps all rotated files."),
                     ServerFlag.of(
                             "audit-plugin",
                             Section.POLICY,
@@ -48,8 +49,8 @@ final class PolicyFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Plugin that is told of the same calls.",
-                            "With or without --audit-log."),
+                            "Name of an audit plugin that receives the same audit records.",
+                            "Works with or without --audit-log."),
                     ServerFlag.of(
                             "audit-setting",
                             Section.POLICY,
@@ -57,9 +58,10 @@ final class PolicyFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "A setting of the audit plugin, such as acme.topic=etcd; may be"
+                            "Setting of the audit plugin, for example acme.topic=etcd. Can be"
                                     + " repeated.",
-                            "In the file: a map from plugin to a map of settings."),
+                            "In the configuration file, use a map from plugin name to a map of"
+                                    + " settings."),
                     ServerFlag.of(
                             "limits",
                             Section.POLICY,
@@ -67,9 +69,11 @@ final class PolicyFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "What some clients may do, such as user:alice calls=100 bytes=4MiB"
-                                    + " open=10.",
-                            "Also role:NAME, prefix:KEYS, user:* for each user, and all."));
+                            "Rate and concurrency limits for clients, for example user:alice"
+                                    + " calls=100 bytes=4MiB open=10 (requests per second, bytes per"
+                                    + " second, concurrent requests).",
+                            "Other scopes are role:NAME, prefix:KEY_PREFIX, user:* (each user"
+                                    + " separately) and all."));
 
     private PolicyFlags() {}
 }

@@ -6,9 +6,9 @@ import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
 
-/** Flags about TLS for clients and members, and about users. */
+/** Flags for client and peer TLS, and for authentication. */
 final class SecurityFlags {
-    /** In the order of the help. */
+    /** In help order. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(
@@ -18,8 +18,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Certificate of the client listeners.",
-                            "PEM, read again at each handshake."),
+                            "Path of the TLS certificate for client connections.",
+                            "PEM; reloaded on every handshake."),
                     ServerFlag.of(
                             "key-file",
                             Section.SECURITY,
@@ -27,8 +27,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Key of the client listeners.",
-                            "PEM without a password."),
+                            "Path of the TLS private key for client connections.",
+                            "Unencrypted PEM."),
                     ServerFlag.of(
                             "client-cert-auth",
                             Section.SECURITY,
@@ -36,10 +36,10 @@ final class SecurityFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Asks clients for certificates.",
-                            "--trusted-ca-file alone does so too; only with this flag, a client"
-                                    + " without a token is the user that the common name (CN) of its"
-                                    + " certificate names."),
+                            "Require and verify client certificates.",
+                            "--trusted-ca-file alone also requires them, but only this flag"
+                                    + " authenticates a client without a token as the user in its"
+                                    + " certificate's common name (CN)."),
                     ServerFlag.of(
                             "client-cert-file",
                             Section.SECURITY,
@@ -47,9 +47,10 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.NO_EFFECT,
-                            "Certificate with which the server calls itself.",
-                            "Nothing here calls its own client port; the pair is checked at the"
-                                    + " start."),
+                            "Path of the certificate that etcd uses to connect to its own client"
+                                    + " port.",
+                            "This server never connects to its own client port; the key pair is"
+                                    + " only validated at start-up."),
                     ServerFlag.of(
                             "client-key-file",
                             Section.SECURITY,
@@ -57,9 +58,10 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.NO_EFFECT,
-                            "Key with which the server calls itself.",
-                            "Nothing here calls its own client port; the pair is checked at the"
-                                    + " start."),
+                            "Path of the private key that etcd uses to connect to its own client"
+                                    + " port.",
+                            "This server never connects to its own client port; the key pair is"
+                                    + " only validated at start-up."),
                     ServerFlag.of(
                             "client-crl-file",
                             Section.SECURITY,
@@ -67,8 +69,9 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Revocation list for client certificates.",
-                            "DER or PEM, read again at each connection."),
+                            "Path of the certificate revocation list (CRL) for client"
+                                    + " certificates.",
+                            "DER or PEM; reloaded for every connection."),
                     ServerFlag.of(
                             "client-cert-allowed-hostname",
                             Section.SECURITY,
@@ -76,7 +79,7 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Host names that client certificates may have.",
+                            "Host names allowed in client certificates.",
                             ""),
                     ServerFlag.of(
                             "trusted-ca-file",
@@ -85,8 +88,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Certificates that vouch for clients.",
-                            "Read once."),
+                            "Path of the CA certificates used to verify clients.",
+                            "Read once, at start-up."),
                     ServerFlag.of(
                             "auto-tls",
                             Section.SECURITY,
@@ -94,9 +97,9 @@ final class SecurityFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Client listeners with a certificate made at the start.",
-                            "It lies in fixtures/client of the data directory and is used as long"
-                                    + " as it is there."),
+                            "Use a generated self-signed certificate for client connections.",
+                            "It is stored in fixtures/client in the data directory and reused while"
+                                    + " it exists."),
                     ServerFlag.of(
                             "peer-cert-file",
                             Section.SECURITY,
@@ -104,8 +107,9 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Certificate of the peer listeners.",
-                            "PEM, read again at each handshake; shown to other members too."),
+                            "Path of the TLS certificate for peer connections.",
+                            "PEM; reloaded on every handshake. Also presented when connecting to"
+                                    + " peers."),
                     ServerFlag.of(
                             "peer-key-file",
                             Section.SECURITY,
@@ -113,8 +117,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Key of the peer listeners.",
-                            "PEM without a password."),
+                            "Path of the TLS private key for peer connections.",
+                            "Unencrypted PEM."),
                     ServerFlag.of(
                             "peer-client-cert-auth",
                             Section.SECURITY,
@@ -122,8 +126,8 @@ final class SecurityFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Asks members for certificates.",
-                            "--peer-trusted-ca-file alone does so too."),
+                            "Require and verify the certificates of connecting peers.",
+                            "--peer-trusted-ca-file alone also requires them."),
                     ServerFlag.of(
                             "peer-client-cert-file",
                             Section.SECURITY,
@@ -131,7 +135,7 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Certificate with which this member calls others.",
+                            "Path of the certificate presented when connecting to peers.",
                             ""),
                     ServerFlag.of(
                             "peer-client-key-file",
@@ -140,7 +144,7 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Key with which this member calls others.",
+                            "Path of the private key used when connecting to peers.",
                             ""),
                     ServerFlag.of(
                             "peer-trusted-ca-file",
@@ -149,8 +153,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Certificates that vouch for members.",
-                            "Read once."),
+                            "Path of the CA certificates used to verify peers.",
+                            "Read once, at start-up."),
                     ServerFlag.of(
                             "peer-cert-allowed-cn",
                             Section.SECURITY,
@@ -158,8 +162,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Common names that members' certificates may have.",
-                            "Not together with --peer-cert-allowed-hostname."),
+                            "Common names (CN) allowed in peer certificates.",
+                            "Cannot be combined with --peer-cert-allowed-hostname."),
                     ServerFlag.of(
                             "peer-cert-allowed-hostname",
                             Section.SECURITY,
@@ -167,7 +171,7 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Host names that members' certificates may have.",
+                            "Host names allowed in peer certificates.",
                             ""),
                     ServerFlag.of(
                             "peer-auto-tls",
@@ -176,9 +180,9 @@ final class SecurityFlags {
                             "false",
                             "",
                             Support.SUPPORTED,
-                            "Peer listeners with a certificate made at the start.",
-                            "It lies in fixtures/peer of the data directory. It encrypts, but does"
-                                    + " not tell who the other is."),
+                            "Use a generated self-signed certificate for peer connections.",
+                            "It is stored in fixtures/peer in the data directory. It encrypts"
+                                    + " traffic but does not authenticate peers."),
                     ServerFlag.of(
                             "self-signed-cert-validity",
                             Section.SECURITY,
@@ -186,8 +190,8 @@ final class SecurityFlags {
                             "1",
                             "",
                             Support.SUPPORTED,
-                            "Years that certificates made at the start are valid.",
-                            "Used with --auto-tls and --peer-auto-tls only."),
+                            "Validity of generated self-signed certificates, in years.",
+                            "Only used with --auto-tls and --peer-auto-tls."),
                     ServerFlag.of(
                             "peer-crl-file",
                             Section.SECURITY,
@@ -195,8 +199,8 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Revocation list for members' certificates.",
-                            "DER or PEM, read again at each connection."),
+                            "Path of the certificate revocation list (CRL) for peer certificates.",
+                            "DER or PEM; reloaded for every connection."),
                     ServerFlag.of(
                             "cipher-suites",
                             Section.SECURITY,
@@ -204,9 +208,9 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Cipher suites of TLS 1.2, in Go's names; those of TLS 1.3 are always"
-                                    + " on.",
-                            "Some that Go knows are off in Java; they are left out with a"
+                            "Allowed TLS 1.2 cipher suites, by their Go names. TLS 1.3 suites are"
+                                    + " always enabled.",
+                            "Suites that Go supports but Java disables are skipped with a"
                                     + " warning."),
                     ServerFlag.of(
                             "cors",
@@ -215,9 +219,10 @@ final class SecurityFlags {
                             "*",
                             "",
                             Support.SUPPORTED,
-                            "Origins that browsers may call from, as scheme://host:port.",
-                            "Unless the flag is set, other origins can only read monitoring"
-                                    + " endpoints; an explicit * allows all."),
+                            "Origins allowed to make cross-origin (CORS) requests, as"
+                                    + " scheme://host:port.",
+                            "If the flag is not set, other origins can only read the monitoring"
+                                    + " endpoints; an explicit * allows all origins."),
                     ServerFlag.of(
                             "host-whitelist",
                             Section.SECURITY,
@@ -225,7 +230,8 @@ final class SecurityFlags {
                             "*",
                             "",
                             Support.SUPPORTED,
-                            "Host names that HTTP requests without TLS may carry; * allows all.",
+                            "Host names allowed in the Host header of HTTP requests without TLS; *"
+                                    + " allows all.",
                             ""),
                     ServerFlag.of(
                             "tls-min-version",
@@ -234,7 +240,7 @@ final class SecurityFlags {
                             "TLS1.2",
                             "",
                             Support.SUPPORTED,
-                            "Oldest TLS version to speak, TLS1.2 or TLS1.3.",
+                            "Minimum TLS version: TLS1.2 or TLS1.3.",
                             ""),
                     ServerFlag.of(
                             "tls-max-version",
@@ -243,7 +249,7 @@ final class SecurityFlags {
                             "",
                             "",
                             Support.SUPPORTED,
-                            "Newest TLS version to speak; empty is the newest there is.",
+                            "Maximum TLS version; empty means the latest supported.",
                             ""),
                     ServerFlag.of(
                             "auth-token",
@@ -252,7 +258,7 @@ final class SecurityFlags {
                             "simple",
                             "",
                             Support.SUPPORTED,
-                            "Kind of authentication token, simple or jwt with its options.",
+                            "Type of authentication token: simple, or jwt followed by its options.",
                             ""),
                     ServerFlag.of(
                             "bcrypt-cost",
@@ -261,8 +267,8 @@ final class SecurityFlags {
                             "10",
                             "",
                             Support.SUPPORTED,
-                            "Strength of the hash of passwords, 4 to 31; each one more takes twice"
-                                    + " as long.",
+                            "Cost factor of bcrypt password hashes, from 4 to 31. Each increment"
+                                    + " doubles the hashing time.",
                             ""),
                     ServerFlag.of(
                             "auth-token-ttl",
@@ -271,7 +277,7 @@ final class SecurityFlags {
                             "300",
                             "",
                             Support.SUPPORTED,
-                            "Seconds that a simple token lives without being used.",
+                            "Idle time after which a simple token expires, in seconds.",
                             ""));
 
     private SecurityFlags() {}

@@ -16,17 +16,18 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * One flag of {@code etcd}, with everything that is known about it: the command line, the
- * environment, the configuration file, the help and the manual all read this.
+ * The definition of one {@code etcd} flag. The command line, environment variables, configuration
+ * file, help text and reference documentation are all derived from it.
  *
- * @param name without dashes
- * @param section heading in the help
- * @param type what values look like
- * @param defaultValue the default, as text; for switches {@code true} or {@code false}
- * @param displayedDefault the default as the help shows it, when that differs
- * @param support what this release does with it
- * @param help one sentence in our words
- * @param note what a reader must know on top: why a value is harmless, or which rule applies
+ * @param name the name, without leading dashes
+ * @param section the heading in the help text
+ * @param type the value type
+ * @param defaultValue the default as a string; {@code true} or {@code false} for boolean flags
+ * @param displayedDefault the default as shown in the help text
+ * @param support how this release handles the flag
+ * @param help a one-sentence description
+ * @param note further details, such as constraints or the reason why the flag has no effect; may be
+ *     empty
  */
 public record ServerFlag(
         String name,
@@ -41,17 +42,23 @@ public record ServerFlag(
     private static final String MASK = Redaction.MASK;
 
     /**
-     * Their values admit a stranger to a new cluster. They are logged, as by etcd, but not served.
+     * Flags whose value lets its holder join a new cluster. They are logged, as in etcd, but never
+     * exposed over HTTP.
      */
     private static final Set<String> BOOTSTRAP_TOKEN_FLAGS =
             Set.of("discovery", "discovery-token", "initial-cluster-token");
 
-    /** They take addresses without a scheme, where credentials have no delimiter before them. */
+    /**
+     * Flags that accept addresses without a scheme, so that no delimiter precedes embedded
+     * credentials.
+     */
     private static final Set<String> SCHEMELESS_ADDRESS_FLAGS =
             Set.of("discovery-proxy", "discovery-endpoints");
 
     /**
-     * @param displayedDefault empty when the help shows the default as it is
+     * Creates a flag.
+     *
+     * @param displayedDefault empty to show {@code defaultValue} in the help text
      */
     static ServerFlag of(
             String name,
@@ -73,7 +80,10 @@ public record ServerFlag(
                 note);
     }
 
-    /** {@code ETCD_} and the name in capitals (EN-01). */
+    /**
+     * Returns the name of the environment variable: {@code ETCD_} followed by the flag name in
+     * upper snake case.
+     */
     public String environmentVariable() {
         return FlagVariables.variableName("ETCD", name);
     }
@@ -88,7 +98,7 @@ public record ServerFlag(
         type.canonicalize(text);
     }
 
-    /** Whether a text stands for the default value, however it is written. */
+    /** Returns whether a value equals the default, in any spelling. */
     public boolean isDefault(String text) {
         return type.canonicalize(text).equals(type.canonicalize(defaultValue));
     }
@@ -98,7 +108,7 @@ public record ServerFlag(
         return switch (type) {
             case PASSWORD -> text.isEmpty() ? text : MASK;
             case USER -> maskAfter(text, ':');
-            // Which of its settings are secrets is known to the plugin alone.
+            // Only the plugin knows which of its settings are secret, so mask them all.
             case SETTINGS -> text.isEmpty() || text.contains("=") ? maskAfter(text, '=') : MASK;
             default ->
                     SCHEMELESS_ADDRESS_FLAGS.contains(name) && text.contains("@")
@@ -107,7 +117,7 @@ public record ServerFlag(
         };
     }
 
-    /** Returns the value as an HTTP endpoint may show it, which is less than {@link #redact}. */
+    /** Returns the value as an HTTP endpoint may expose it. Redacts more than {@link #redact}. */
     public String redactForHttp(String text) {
         return BOOTSTRAP_TOKEN_FLAGS.contains(name) || type == Type.IGNORED ? MASK : redact(text);
     }
@@ -117,7 +127,7 @@ public record ServerFlag(
         return end == 0 ? text : text.substring(0, end) + MASK;
     }
 
-    /** Headings of the help, in its order. */
+    /** Headings of the help text, in order. */
     public enum Section {
         MEMBER("Member"),
         CLUSTERING("Clustering"),
@@ -128,9 +138,9 @@ public record ServerFlag(
         TRACING("Distributed tracing"),
         FEATURES("Features"),
         UNSAFE("Unsafe feature"),
-        LEGACY("Of etcd 3.6 and older"),
+        LEGACY("Legacy (etcd 3.6 and earlier)"),
         STORAGE("Storage and plugins (Quorate)"),
-        POLICY("Audit log and limits (Quorate)"),
+        POLICY("Audit logging and rate limits (Quorate)"),
         CONSOLE("Console (Quorate)");
 
         final String title;
@@ -140,13 +150,13 @@ public record ServerFlag(
         }
     }
 
-    /** What this release does with a flag. */
+    /** How this release handles a flag. */
     public enum Support {
-        /** It has its effect. */
-        SUPPORTED("works"),
-        /** Every valid value is taken and none is missed: the note says why. */
+        /** The flag is implemented. */
+        SUPPORTED("supported"),
+        /** Any valid value is accepted but has no effect. The flag's note gives the reason. */
         NO_EFFECT("accepted, no effect"),
-        /** Only the default is taken. */
+        /** Only the default value is accepted. */
         DEFAULT_ONLY("default only");
 
         final String title;
@@ -156,10 +166,10 @@ public record ServerFlag(
         }
     }
 
-    /** Kinds of values. Each refuses bad text with Go's or etcd's words. */
+    /** Value types. Each rejects invalid input with the same message as Go or etcd. */
     public enum Type {
-        STRING("text"),
-        PASSWORD("text"),
+        STRING("string"),
+        PASSWORD("string"),
         USER("name or name:password"),
         BOOL("true or false") {
             @Override
@@ -167,19 +177,19 @@ public record ServerFlag(
                 return withShortError(() -> GoFormat.parseBool(text));
             }
         },
-        UNSIGNED("whole number, not negative") {
+        UNSIGNED("non-negative integer") {
             @Override
             String canonicalize(String text) {
                 return withShortError(() -> GoFormat.parseUint(text, 0, 63));
             }
         },
-        UNSIGNED_32("whole number up to 4294967295") {
+        UNSIGNED_32("integer from 0 to 4294967295") {
             @Override
             String canonicalize(String text) {
                 return String.valueOf(GoFormat.parseUint(text, 0, 32));
             }
         },
-        INTEGER("whole number") {
+        INTEGER("integer") {
             @Override
             String canonicalize(String text) {
                 return withShortError(() -> GoFormat.parseInt(text, 0));
@@ -205,10 +215,10 @@ public record ServerFlag(
                 return text.equals("*") ? text : urls(text);
             }
         },
-        /** Several texts in one, both on the command line and in the file. */
-        COMMA_SEPARATED("texts, comma-separated"),
-        /** Several texts: commas on the command line, a YAML list in the file. */
-        LIST("texts, comma-separated"),
+        /** A comma-separated string, both on the command line and in the configuration file. */
+        COMMA_SEPARATED("strings, comma-separated"),
+        /** Comma-separated on the command line, a YAML list in the configuration file. */
+        LIST("strings, comma-separated"),
         CLUSTER_STATE("new or existing") {
             @Override
             String canonicalize(String text) {
@@ -251,7 +261,7 @@ public record ServerFlag(
                 return FeatureGates.normalize(text);
             }
         },
-        /** May be repeated; the file has a map of maps. */
+        /** Repeatable on the command line, a map of maps in the configuration file. */
         SETTINGS("plugin.key=value, repeatable") {
             @Override
             String canonicalize(String text) {
@@ -263,10 +273,12 @@ public record ServerFlag(
                 return text;
             }
         },
-        /** Flags of releases long gone: any value is taken, with a warning (FX-07). */
-        IGNORED("anything");
+        /**
+         * A flag of a long-obsolete etcd release. Any value is accepted and ignored with a warning.
+         */
+        IGNORED("any value");
 
-        /** For the manual. */
+        /** Describes the type in the reference documentation. */
         final String description;
 
         Type(String description) {
@@ -274,19 +286,20 @@ public record ServerFlag(
         }
 
         /**
-         * One text for all texts that mean the same; throws {@link InvalidValueException} for bad
-         * ones.
+         * Returns the canonical spelling of a value.
+         *
+         * @throws InvalidValueException if the value is invalid
          */
         String canonicalize(String text) {
             return text;
         }
 
-        /** Whether {@code -flag} alone means {@code -flag=true}. */
+        /** Returns whether {@code -flag} without a value means {@code -flag=true}. */
         boolean isSwitch() {
             return this == BOOL || this == IGNORED;
         }
 
-        /** As Go's {@code flag} package, which says less than what it calls. */
+        /** Runs a parser and shortens its error message, as Go's {@code flag} package does. */
         private static String withShortError(Supplier<Object> value) {
             try {
                 return value.get().toString();

@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The table of flags: those of etcd 3.7 (FL-01 to FL-102) and ours. */
+/** The table of all flags: those of etcd 3.7 and Quorate's own. */
 public final class ServerFlags {
-    /** In the order of the help. */
+    /** In help order. */
     public static final List<ServerFlag> ALL =
             Stream.of(
                             MemberFlags.ALL,
@@ -33,14 +33,18 @@ public final class ServerFlags {
 
     private ServerFlags() {}
 
-    /** The flag of this name, among them those that are ignored. */
+    /** Looks up a flag by name, including ignored legacy flags. */
     public static Optional<ServerFlag> find(String name) {
         return Optional.ofNullable(BY_NAME.get(name));
     }
 
-    /** The flag of this name, which is one of the table. */
+    /**
+     * Returns a flag that is known to exist.
+     *
+     * @throws IllegalArgumentException if there is no such flag
+     */
     public static ServerFlag get(String name) {
-        return find(name).orElseThrow(() -> new IllegalArgumentException("no flag " + name));
+        return find(name).orElseThrow(() -> new IllegalArgumentException("unknown flag " + name));
     }
 
     private static Map<String, ServerFlag> byName() {
@@ -55,12 +59,12 @@ public final class ServerFlags {
         return flags;
     }
 
-    /** Every flag that can be set, the ignored ones too. */
+    /** Returns every accepted flag, including ignored legacy flags. */
     public static Collection<ServerFlag> known() {
         return BY_NAME.values();
     }
 
-    /** What to do instead of a flag that does not exist, or empty when nothing comes to mind. */
+    /** Returns a suggestion for an unknown flag, or an empty string if there is none. */
     static String hint(String name) {
         String removed = LegacyFlags.REMOVED.get(name);
         if (removed != null) return removed;

@@ -6,11 +6,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** What the system says about files, in the words of Go's {@code os} package. */
+/** Formats file system errors as Go's {@code os} package does. */
 public final class FileErrors {
     private FileErrors() {}
 
-    /** {@code open /etc/x: no such file or directory}. */
+    /** Returns a message such as {@code open /etc/x: no such file or directory}. */
     public static String describe(String operation, Path path, IOException failure) {
         return operation + " " + path + ": " + reason(path, failure);
     }

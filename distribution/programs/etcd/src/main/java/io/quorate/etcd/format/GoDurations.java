@@ -5,14 +5,15 @@ import io.quorate.api.common.GoFormat;
 
 import java.time.Duration;
 
-/** Durations in Go's forms, as ordinary texts. */
+/** Parses and formats durations in the syntax of Go's {@code time.Duration}. */
 public final class GoDurations {
     private GoDurations() {}
 
     /**
-     * Such as {@code 1h30m}, {@code 1.5s} or {@code -100ms}; {@code 0} needs no unit.
+     * Parses a duration such as {@code 1h30m}, {@code 1.5s} or {@code -100ms}. {@code 0} needs no
+     * unit.
      *
-     * @throws io.quorate.api.common.InvalidValueException for another text
+     * @throws io.quorate.api.common.InvalidValueException if the syntax is invalid
      */
     public static Duration parse(String text) {
         return GoFormat.parseDuration(ByteStrings.encodeUtf8(text));

@@ -1,5 +1,6 @@
 package io.quorate.etcd.logging;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.spi.LoggingEventBuilder;
 
 import java.text.MessageFormat;
@@ -7,9 +8,11 @@ import java.util.Map;
 import java.util.ResourceBundle;
 
 /**
- * A named logger. A line with one parameter that is a map has the map as its fields and its message
- * as it stands; any other parameters are formatted into the message. Foreign loggers say less: what
- * they call information is logged at level debug only.
+ * A {@link System.Logger} that writes to {@link Log}.
+ *
+ * <p>If the only parameter is a map, its entries become structured fields and the message is used
+ * verbatim. Other parameters are formatted into the message. Messages of third-party loggers below
+ * {@code WARNING} are written only if debug logging is enabled.
  */
 final class JsonLogger implements System.Logger {
     private final String name;
@@ -62,14 +65,17 @@ final class JsonLogger implements System.Logger {
         };
     }
 
-    private static String localized(ResourceBundle bundle, String key) {
+    private static String localized(@Nullable ResourceBundle bundle, @Nullable String key) {
         return bundle != null && key != null && bundle.containsKey(key)
                 ? bundle.getString(key)
                 : key;
     }
 
-    /** A pattern that is none is shown as it is: braces in a message are no reason to lose it. */
-    private static String formatted(String format, Object... parameters) {
+    /**
+     * Formats a message, or returns it unchanged if it is not a valid {@link MessageFormat}
+     * pattern.
+     */
+    private static String formatted(@Nullable String format, Object... parameters) {
         if (format == null || parameters == null || parameters.length == 0) return format;
         try {
             return MessageFormat.format(format, parameters);

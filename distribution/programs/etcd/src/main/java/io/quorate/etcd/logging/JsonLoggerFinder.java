@@ -1,12 +1,12 @@
 package io.quorate.etcd.logging;
 
 /**
- * Sends every {@link System.Logger} of the process to {@link Log}. Found by the JDK as a service;
- * {@code java.util.logging} is thus not started for our own lines, and its shutdown hook cannot cut
- * off the last of them.
+ * Routes every {@link System.Logger} of the process to {@link Log}. Because the JDK loads this as a
+ * service, our own logging does not start {@code java.util.logging}, whose shutdown hook could drop
+ * the last messages.
  *
- * <p>The JDK finds it in the other tools of the tarball too, whose modules lie in the same folder.
- * They tell their users what they do themselves; of the libraries only warnings are shown there.
+ * <p>The command-line tools share the server's module path and therefore load this service too.
+ * They print their own output, so they show only warnings and errors from loggers.
  */
 public final class JsonLoggerFinder extends System.LoggerFinder {
     private static final boolean IS_SERVER =

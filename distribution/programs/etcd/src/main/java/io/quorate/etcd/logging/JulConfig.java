@@ -14,7 +14,7 @@ import java.util.logging.LogManager;
  * property; so a process whose libraries log nothing never starts it.
  */
 public final class JulConfig {
-    /** Called by the log manager, instead of reading its configuration file. */
+    /** Called by the log manager in place of reading its configuration file. */
     public JulConfig() throws IOException {
         String level = Log.process().enabled(Log.Level.DEBUG) ? "FINE" : "WARNING";
         String text = "handlers=" + SLF4JBridgeHandler.class.getName() + "\n.level=" + level + "\n";
@@ -22,7 +22,7 @@ public final class JulConfig {
         LogManager.getLogManager().readConfiguration(input);
     }
 
-    /** To be called before anything logs. */
+    /** Registers this configuration. Must be called before anything is logged. */
     public static void install() {
         System.setProperty("java.util.logging.config.class", JulConfig.class.getName());
     }

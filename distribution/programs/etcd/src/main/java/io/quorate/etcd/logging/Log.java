@@ -32,11 +32,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The log of the process, in the shape of etcd's (PK-14): one line for each event, JSON by default,
- * with level, time, caller, message and fields. Tools and tests wait for its messages.
+ * The process log, in the format of etcd's: one line per event, JSON by default, with level,
+ * timestamp, caller, message and fields. External tools and tests wait for specific messages.
  *
- * <p>Of equal messages within a second the first hundred are written and then every hundredth
- * (PK-16). A line is one write, so lines of several processes on one pipe do not mix. Any thread.
+ * <p>Repeated messages are sampled: within each second, the first 100 are written, and then every
+ * 100th. Each line is a single write, so lines from processes that share a pipe do not interleave.
+ * Thread-safe.
  */
 public final class Log {
     /** The parent of all our loggers. Other loggers report only warnings, except at level debug. */
@@ -50,9 +51,10 @@ public final class Log {
     private volatile Level threshold;
 
     /**
-     * Everything from info on goes there as JSON, until {@link #configure}.
+     * Creates a log that writes JSON at info level to {@code standardError} until {@link
+     * #configure} is called.
      *
-     * @param standardError what the outputs {@code default} and {@code stderr} stand for
+     * @param standardError the stream for the outputs {@code default} and {@code stderr}
      */
     public Log(LoggerContext context, OutputStream standardError) {
         this.context = context;
@@ -67,18 +69,17 @@ public final class Log {
         return context;
     }
 
-    /** The one log that {@link System.Logger} and everything else of this process write to. */
+    /** Returns the process-wide log, which also backs {@link System.Logger}. */
     public static Log process() {
         return Global.LOG;
     }
 
     /**
-     * Takes effect for every line from now on.
+     * Reconfigures the log for all subsequent messages.
      *
      * @param names {@code default}, {@code stderr}, {@code stdout}, or paths of files to append to
-     *     (PK-17)
-     * @param rotation how files are put aside when they are full; empty to let them grow
-     * @throws ConfigException for outputs that cannot be opened or that exclude each other
+     * @param rotation the rotation policy for files; empty to disable rotation
+     * @throws ConfigException if an output cannot be opened or the outputs conflict
      */
     public void configure(
             Settings settings, List<String> names, Optional<RotatingFile.RotationConfig> rotation) {
@@ -120,7 +121,7 @@ public final class Log {
         log(logger(SERVER_LOGGER).atError(), message, fields);
     }
 
-    /** The last words of a process that ends because of this. */
+    /** Logs the error that terminates the process. Does not itself exit. */
     public void fatal(String message, Object... fields) {
         log(logger(FATAL_LOGGER).atError(), message, fields);
     }
@@ -156,7 +157,7 @@ public final class Log {
             case "systemd/journal":
                 throw new ConfigException(
                         "--log-outputs=systemd/journal is not supported by this release yet; under"
-                                + " systemd use default, which systemd passes to the journal");
+                                + " systemd, use default, which systemd forwards to the journal");
             default:
                 try {
                     if (rotation.isEmpty()) return new FileOutputStream(target, true);
@@ -176,10 +177,10 @@ public final class Log {
         }
     }
 
-    /** What is logged and how it looks. */
+    /** The minimum level and the output format. */
     public record Settings(Level level, Format format) {}
 
-    /** etcd's levels, ascending. */
+    /** etcd's log levels, in ascending severity. */
     public enum Level {
         DEBUG,
         INFO,
@@ -194,7 +195,9 @@ public final class Log {
         }
 
         /**
-         * @throws ConfigException for a name that is none
+         * Parses a level name.
+         *
+         * @throws ConfigException if the name is unknown
          */
         public static Level parse(String text) {
             if (text.isEmpty()) return INFO;
@@ -205,7 +208,7 @@ public final class Log {
         }
     }
 
-    /** How lines look. */
+    /** The output format. */
     public enum Format {
         JSON,
         CONSOLE;

@@ -1,10 +1,14 @@
 package io.quorate.etcd.logging;
 
+import org.jspecify.annotations.Nullable;
+
 import java.text.MessageFormat;
 import java.util.Arrays;
 import java.util.ResourceBundle;
 
-/** Warnings and errors, one a line on standard error. */
+/**
+ * Logger for the command-line tools: prints warnings and errors to standard error, one per line.
+ */
 final class ToolLogger implements System.Logger {
     private final String name;
 
@@ -23,7 +27,8 @@ final class ToolLogger implements System.Logger {
     }
 
     @Override
-    public void log(Level level, ResourceBundle bundle, String message, Throwable thrown) {
+    public void log(
+            Level level, ResourceBundle bundle, String message, @Nullable Throwable thrown) {
         if (isLoggable(level)) print(level, message + (thrown == null ? "" : ": " + thrown));
     }
 

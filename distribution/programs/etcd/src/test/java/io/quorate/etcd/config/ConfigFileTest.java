@@ -51,7 +51,7 @@ class ConfigFileTest {
         assertFalse(values.isSet("wal-dir"));
     }
 
-    /** Compared with etcd 3.7.3, word by word. */
+    /** Each case was compared with etcd 3.7.3. */
     @ParameterizedTest
     @CsvSource({
         "8e9, 8000000000",
@@ -196,22 +196,22 @@ class ConfigFileTest {
     @Test
     void lastDuplicateKeyWins() throws IOException {
         assertEquals("b", read("name: a\nname: b\n").string("name"));
-        assertTrue(log.containsLine("stands there twice", "\"line-that-counts\":2"));
+        assertTrue(log.containsLine("duplicate key", "\"effective-line\":2"));
     }
 
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
-                "name: [a] | array | name | text",
-                "name: 5 | number 5 | name | text",
-                "heartbeat-interval: '\"100\"' | string 100 | heartbeat-interval | a whole number",
-                "heartbeat-interval: 1.5 | number 1.5 | heartbeat-interval | a whole number",
+                "name: [a] | array | name | a string",
+                "name: 5 | number 5 | name | a string",
+                "heartbeat-interval: '\"100\"' | string 100 | heartbeat-interval | an integer",
+                "heartbeat-interval: 1.5 | number 1.5 | heartbeat-interval | an integer",
                 "heartbeat-interval: -1 | number -1 | heartbeat-interval | not negative",
                 "pre-vote: '\"yes\"' | string yes | pre-vote | true or false",
                 "grpc-keepalive-interval: 5s | string 5s | grpc-keepalive-interval | nanoseconds",
                 "log-outputs: stderr | string stderr | log-outputs | a list",
-                "listen-client-urls: [http://a:1] | array | listen-client-urls | text",
+                "listen-client-urls: [http://a:1] | array | listen-client-urls | a string",
                 "client-transport-security: x | string x | client-transport-security | a block",
             })
     void typeErrorNamesKeyLineAndExpectedType(

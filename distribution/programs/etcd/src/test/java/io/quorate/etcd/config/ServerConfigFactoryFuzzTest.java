@@ -56,7 +56,7 @@ class ServerConfigFactoryFuzzTest {
         }
     }
 
-    /** Each line is an argument. */
+    /** Treats each input line as one argument. */
     @FuzzTarget(rejects = UsageException.class, maxLength = 512)
     void flags(byte[] input) throws UsageException {
         List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
@@ -64,7 +64,7 @@ class ServerConfigFactoryFuzzTest {
         CommandLine.parse(arguments);
     }
 
-    /** One flag of each type, with its default. */
+    /** Returns one flag of each type, with its default value. */
     static List<String> flagsSeeds() {
         Map<ServerFlag.Type, String> byType = new TreeMap<>();
         for (ServerFlag flag : ServerFlags.ALL) {

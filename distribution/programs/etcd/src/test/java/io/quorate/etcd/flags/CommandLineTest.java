@@ -17,7 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Every message here was read off etcd 3.7.3 given the same arguments. */
+/** The expected messages were recorded from etcd 3.7.3 with the same arguments. */
 class CommandLineTest {
     @ParameterizedTest
     @Tag("FX-05")
@@ -89,7 +89,7 @@ class CommandLineTest {
             delimiter = '|',
             value = {
                 "--eletion-timeout=5 | did you mean --election-timeout?",
-                "--proxy=on | the v2 proxy ended with etcd 3.5",
+                "--proxy=on | the v2 proxy was removed after etcd 3.5",
                 "--experimental-corrupt-check-time=1h | use --corrupt-check-time",
                 "--experimental-initial-corrupt-check | use"
                         + " --feature-gates=InitialCorruptCheck=true",

@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The tables of {@code docs/reference/flags.md} are made from the table of flags. After a change of
- * the flags, {@code -Dquorate.write.docs=true} writes them anew.
+ * Checks that the tables in {@code docs/reference/flags.md} match the flag definitions. After
+ * changing a flag, regenerate them with {@code -Dquorate.write.docs=true}.
  */
 class FlagReferenceTest {
     private static final String BEGIN = "<!-- flags: made from the table in the code -->\n";
@@ -35,7 +35,7 @@ class FlagReferenceTest {
         StringBuilder text = new StringBuilder();
         for (Section section : Section.values()) {
             text.append("\n### ").append(section.title).append("\n\n");
-            text.append("| flag | default | value | this release | meaning |\n");
+            text.append("| Flag | Default | Type | Support | Description |\n");
             text.append("|---|---|---|---|---|\n");
             for (ServerFlag flag : ServerFlags.ALL) {
                 if (flag.section() == section) appendRow(text, flag);

@@ -30,8 +30,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Each flag of etcd 3.7 has its name, type, default and variable here too, and does what {@code
- * flags.tsv} says: it works, is taken without effect, or is refused by name.
+ * Checks that every flag of etcd 3.7 has the same name, type, default and environment variable
+ * here, and the support level listed in {@code flags.tsv}.
  */
 class FlagTableTest {
     private final CapturedLog log = new CapturedLog();
@@ -43,7 +43,7 @@ class FlagTableTest {
             return new FlagSpec(cells[1], cells[2], cells[3], cells[4], cells[5]);
         }
 
-        /** A value of the type that is not the default. */
+        /** Returns a valid value that differs from the default. */
         String nonDefaultValue() {
             if (!sampleValue.isEmpty()) return sampleValue;
             return switch (type) {
@@ -55,7 +55,10 @@ class FlagTableTest {
             };
         }
 
-        /** A value that is none of the type, and what Go says to it; empty where all texts are. */
+        /**
+         * Returns an invalid value and Go's error message for it, or empty if the type accepts any
+         * string.
+         */
         Optional<String[]> invalidValueAndError() {
             String invalid = "invalid value \"?\" for flag -" + flag + ": ";
             return switch (type) {
@@ -133,7 +136,7 @@ class FlagTableTest {
         List<String> line = List.of("--" + name + "=" + spec.nonDefaultValue());
         switch (support) {
             case SUPPORTED -> {
-                // What each of them changes has tests of its own.
+                // The effect of each supported flag is tested elsewhere.
             }
             case NO_EFFECT -> {
                 assertTrue(launcher().configure(line, CommandLine.parse(line)).isPresent(), name);

@@ -19,13 +19,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** No secret reaches the log, an error message, or the configuration that endpoints show. */
+/**
+ * Checks that secrets never appear in the log, in error messages or in the configuration that HTTP
+ * endpoints expose.
+ */
 class SecretRedactionTest {
     private static final String SECRET = "sesame";
 
     @TempDir Path directory;
 
-    /** Returns the log, standard error and what endpoints may show for a configuration. */
+    /** Returns the log, standard error and the exposed configuration for a command line. */
     private static String output(Map<String, String> environment, String... arguments) {
         var log = new CapturedLog();
         var bytes = new ByteArrayOutputStream();

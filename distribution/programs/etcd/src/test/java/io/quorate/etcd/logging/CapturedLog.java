@@ -3,7 +3,7 @@ package io.quorate.etcd.logging;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** A log whose lines a test can look at. */
+/** A log that captures its output for assertions. */
 public final class CapturedLog {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final Log log = new Log(Log.newContext(), bytes);

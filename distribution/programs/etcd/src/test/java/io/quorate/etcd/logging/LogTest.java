@@ -38,7 +38,7 @@ class LogTest {
                         .matches(
                                 "\\{\"level\":\"info\","
                                         + "\"ts\":\"\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{6}(Z|[+-]\\d{4})\","
-                                        + "\"caller\":\"launcher/LogTest\\.java:\\d+\","
+                                        + "\"caller\":\"logging/LogTest\\.java:\\d+\","
                                         + "\"msg\":\"hello \\\\\"you\\\\\"\\\\n\","
                                         + "\"took\":\"1m0s\",\"urls\":\\[\"a\",\"b\"\\]\\}\n"),
                 captured.text());
@@ -85,7 +85,7 @@ class LogTest {
     void repeatedMessagesAreSampled() {
         for (int i = 0; i < 1000; i++) captured.log().info("again");
         long lines = captured.text().lines().count();
-        // A hundred and then nine; once more each time the clock turns to another second.
+        // The first 100 plus 9 samples; the count restarts whenever the clock enters a new second.
         assertTrue(lines >= 109 && lines < 1000, "lines " + lines);
     }
 

@@ -6,13 +6,14 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of this tool's clients, and their end. A JVM that ends waits a third of a second for
- * threads that are in the kernel, which is three times as long as a command takes. So these are
- * platform threads, for what virtual ones wait with would be there for ever; and the tool ends when
- * those of a closed client have.
+ * Creates and tracks the client's threads so that the process can exit quickly.
+ *
+ * <p>On exit, the JVM waits about 300 ms for threads in native code, three times as long as a
+ * typical command. The clients therefore use platform threads, which end when the client is closed,
+ * rather than virtual threads, whose I/O poller threads never end.
  */
 public final class ClientThreads {
-    /** A client that says farewell to a server that does not listen is not waited for. */
+    /** Bounds the wait for a client that is closing its connection to an unresponsive server. */
     private static final long JOIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final Queue<Thread> STARTED = new ConcurrentLinkedQueue<>();
@@ -21,7 +22,7 @@ public final class ClientThreads {
 
     private ClientThreads() {}
 
-    /** A {@link ThreadFactory}. */
+    /** Creates a tracked daemon thread; usable as a {@link ThreadFactory}. */
     static Thread create(Runnable task) {
         STARTED.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
         Thread thread = FACTORY.newThread(task);
@@ -29,7 +30,7 @@ public final class ClientThreads {
         return thread;
     }
 
-    /** To be called once all clients are closed. */
+    /** Waits briefly for the threads to end. Call it after all clients are closed. */
     public static void awaitTermination() {
         long deadline = System.nanoTime() + JOIN_TIMEOUT_NANOS;
         try {

@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One run of a command against a cluster: global flags and variables, where to connect, how to
- * print.
+ * The context of one command: its global flags and environment variables, the client configuration
+ * and the printer.
  */
 public final class CommandContext {
     public static final String LOGGER = "etcd-client";
@@ -31,7 +31,7 @@ public final class CommandContext {
     private static final int DEFAULT_MAX_SEND_BYTES = 2 << 20;
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
-    /** What the command reads itself, so that it is not warned of. */
+    /** Variables that {@code watch} reads itself, so they must not be reported as unrecognized. */
     private static final Set<String> WATCH_VARIABLES =
             Set.of("ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
 
@@ -49,9 +49,9 @@ public final class CommandContext {
     }
 
     /**
-     * Reads the variables and checks all global flags; connects to nothing.
+     * Applies the environment and validates the global flags, without connecting.
      *
-     * @throws ExitException for what the tool refuses
+     * @throws ExitException if a flag or variable is invalid
      */
     public static CommandContext create(Invocation invocation) {
         boolean watch = invocation.command().name().equals("watch");
@@ -104,40 +104,45 @@ public final class CommandContext {
         return config.endpoints();
     }
 
-    /** Above zero: to the client zero would be no limit, to etcdctl it is one that has passed. */
+    /**
+     * Returns {@code --command-timeout}, but at least 1 ns: zero means "already expired" to etcdctl
+     * and "no timeout" to the client library.
+     */
     public Duration timeout() {
         Duration value = flags.getDuration("command-timeout");
         return value.isPositive() ? value : Duration.ofNanos(1);
     }
 
-    /** The cluster, with {@code --command-timeout} for each call. */
+    /** Returns a client that applies {@code --command-timeout} to each request. */
     public EtcdctlClient connect() {
         return connect(config, timeout());
     }
 
-    /** The cluster, with all the time it takes. */
+    /** Returns a client without a request timeout. */
     public EtcdctlClient connectWithoutTimeout() {
         return connect(config, Duration.ZERO);
     }
 
-    /** The cluster for watches: a member that has lost its leader shall say so. */
+    /**
+     * Returns a client without a request timeout that requires a leader, so that watches fail on a
+     * partitioned member.
+     */
     public EtcdctlClient connectForWatch() {
         return connect(config.withRequireLeader(true), Duration.ZERO);
     }
 
-    /** Another cluster, with all the time it takes. */
+    /** Returns a client for another cluster, without a request timeout. */
     public EtcdctlClient connectWithoutTimeout(ClientConfig other) {
         return connect(other, Duration.ZERO);
     }
 
-    /** One member alone. */
+    /** Returns a client for a single endpoint. */
     public EtcdctlClient connectToMember(String endpoint) {
         return connect(config.withEndpoints(List.of(endpoint)), timeout());
     }
 
     /**
-     * As {@link #connectToMember}, for a question about its health, which etcdctl logs by another
-     * name.
+     * Like {@link #connectToMember}, but with the logger name that etcdctl uses for health checks.
      */
     public EtcdctlClient connectForHealthCheck(String endpoint) {
         return connect(config.withEndpoints(List.of(endpoint)), timeout(), HEALTH_LOGGER);
@@ -154,7 +159,7 @@ public final class CommandContext {
                 logger);
     }
 
-    // ---- from flags to a configuration
+    // ---- client configuration
 
     private static ClientConfig config(FlagValues flags, Terminal terminal) {
         List<String> endpoints = endpoints(flags, terminal);
@@ -179,7 +184,10 @@ public final class CommandContext {
         return withConnectionOptions(config, endpoints, files, credentials);
     }
 
-    /** The same limits for another cluster: where {@code make-mirror} writes to. */
+    /**
+     * Returns a configuration with the same limits and timeouts for another cluster, the
+     * destination of {@code make-mirror}.
+     */
     public ClientConfig configFor(
             String endpoint, TlsFiles files, Optional<ClientConfig.Credentials> credentials) {
         ClientConfig base =
@@ -230,10 +238,10 @@ public final class CommandContext {
     }
 
     /**
-     * The files of a TLS connection.
+     * The TLS options of a connection.
      *
-     * @param required whether the connection is secure even without files
-     * @param serverName the name the server's certificate must have; may be empty
+     * @param required whether to use TLS even if no file is given
+     * @param serverName the name that the server's certificate must match; may be empty
      */
     public record TlsFiles(
             String cert,
@@ -250,7 +258,7 @@ public final class CommandContext {
                             "empty string is passed to --" + name + " option");
                 }
             }
-            // The name of the SRV domain is checked only where SRV records must be secure.
+            // The SRV domain is verified as the server name only if insecure discovery is disabled.
             String name =
                     flags.getBoolean("insecure-discovery") ? "" : flags.getString("discovery-srv");
             return new TlsFiles(

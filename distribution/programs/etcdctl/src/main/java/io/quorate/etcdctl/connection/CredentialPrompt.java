@@ -9,15 +9,16 @@ import java.io.Console;
 import java.io.IOException;
 import java.util.Optional;
 
-/** User names and passwords, from flags or asked for (CT-13). */
+/** Obtains user names and passwords from flags or by prompting. */
 public final class CredentialPrompt {
     private CredentialPrompt() {}
 
     /**
-     * What {@code --user} and {@code --password} say.
+     * Returns the credentials from {@code --user} and {@code --password}, prompting for a missing
+     * password.
      *
-     * @param user {@code name} or {@code name:password}; empty for nobody
-     * @param password empty when {@code user} has it or it must be asked for
+     * @param user {@code name} or {@code name:password}; empty for no authentication
+     * @param password empty if {@code user} contains it or it must be prompted for
      */
     public static Optional<ClientConfig.Credentials> resolve(
             String user, String password, String prompt, Terminal terminal) {
@@ -39,7 +40,10 @@ public final class CredentialPrompt {
                 ByteStrings.decodeUtf8(user), ByteStrings.decodeUtf8(password));
     }
 
-    /** Asks on the terminal without showing what is typed; reads a line where there is none. */
+    /**
+     * Prompts for a password without echo. Reads a line from standard input if there is no
+     * terminal.
+     */
     public static String readPassword(String prompt, Terminal terminal) throws IOException {
         terminal.print(prompt);
         terminal.flush();
@@ -54,7 +58,7 @@ public final class CredentialPrompt {
         return line;
     }
 
-    /** A new password, typed twice. */
+    /** Prompts for a new password and its confirmation. */
     public static String readNewPassword(String user, Terminal terminal) {
         try {
             String first = readPassword("Password of " + user + ": ", terminal);

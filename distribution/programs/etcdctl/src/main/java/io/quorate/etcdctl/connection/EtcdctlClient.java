@@ -18,9 +18,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The cluster at the endpoints, with the failures and log lines of etcdctl. */
+/** Wraps the client library with etcdctl's error handling and log lines. */
 public final class EtcdctlClient implements AutoCloseable {
-    private static final String RETRY_CALLER = "client/Cluster.java";
+    private static final String RETRY_CALLER = "client/EtcdctlClient.java";
 
     private final Client client;
     private final Terminal terminal;
@@ -28,10 +28,10 @@ public final class EtcdctlClient implements AutoCloseable {
     private final ConnectionHints hints;
 
     /**
-     * Connects with the first call.
+     * Creates a client that connects on its first request.
      *
-     * @param logger the name in log lines; by another than the usual one a failed login is an
-     *     answer like others, not the end
+     * @param logger the logger name in log lines. With the default name, an authentication failure
+     *     exits the tool; with any other, it is an ordinary RPC failure.
      */
     public EtcdctlClient(ClientConfig config, Terminal terminal, String logger) {
         this.client = Client.connect(config);
@@ -41,17 +41,17 @@ public final class EtcdctlClient implements AutoCloseable {
         client.onConnectionFailure(hints::report);
     }
 
-    /** The library's client, for its watches. */
+    /** Returns the underlying client, for watches and lease keep-alives. */
     public Client client() {
         return client;
     }
 
-    /** A call that may be made again when a member is unavailable. */
+    /** Makes an idempotent call, which is retried if a member is unavailable. */
     public <Q, S> S read(MethodDescriptor<Q, S> method, Q request) {
         return call(method, request, RetryPolicy.IDEMPOTENT);
     }
 
-    /** A call that is made again only when no member has seen it. */
+    /** Makes a call that is retried only if no member has received it. */
     public <Q, S> S write(MethodDescriptor<Q, S> method, Q request) {
         return call(method, request, RetryPolicy.NON_IDEMPOTENT);
     }
@@ -70,7 +70,7 @@ public final class EtcdctlClient implements AutoCloseable {
         return e.getStatus().getCause() instanceof LoginException;
     }
 
-    /** To etcdctl a login is a part of connecting. */
+    /** Like etcd's tool, treats an authentication failure as a connection failure. */
     private RuntimeException authenticationFailure(StatusRuntimeException e) {
         log(AuthGrpc.getAuthenticateMethod(), e);
         RpcException failure = new RpcException(e.getStatus());
@@ -108,7 +108,7 @@ public final class EtcdctlClient implements AutoCloseable {
         return "etcd-endpoints://quorate/" + (scheme < 0 ? first : first.substring(scheme + 3));
     }
 
-    /** Answers to one request. */
+    /** Starts a server-streaming call. */
     public <Q, S> ResponseStream<S> stream(
             MethodDescriptor<Q, S> method, Q request, Duration timeout) {
         try {
@@ -119,7 +119,7 @@ public final class EtcdctlClient implements AutoCloseable {
         }
     }
 
-    /** The next answer; empty at the end. */
+    /** Returns the next response, or empty at the end of the stream. */
     public <S> Optional<S> next(ResponseStream<S> stream) {
         try {
             return stream.next();
@@ -128,7 +128,7 @@ public final class EtcdctlClient implements AutoCloseable {
         }
     }
 
-    /** Requests and answers. */
+    /** Opens a bidirectional stream. */
     public <Q, S> BidiStream<Q, S> open(MethodDescriptor<Q, S> method) {
         try {
             return client.open(method, Duration.ZERO);

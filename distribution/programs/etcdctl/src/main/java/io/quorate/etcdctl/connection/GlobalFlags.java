@@ -3,7 +3,7 @@ package io.quorate.etcdctl.connection;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 
-/** The flags of all commands (CT-01, CT-02). */
+/** The flags that all commands accept. */
 public final class GlobalFlags {
     static final String VARIABLE_PREFIX = "ETCDCTL";
 
@@ -81,7 +81,7 @@ public final class GlobalFlags {
         return Flag.of(name, FlagType.BOOL, "true", usage);
     }
 
-    /** The help of a command does not list them; {@code etcdctl options} does. */
+    /** Hides the flags from each command's help; {@code etcdctl options} lists them. */
     private static Flag[] hidden(Flag... flags) {
         for (int i = 0; i < flags.length; i++) flags[i] = flags[i].withHidden(true);
         return flags;

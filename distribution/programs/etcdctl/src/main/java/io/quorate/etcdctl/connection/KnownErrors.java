@@ -4,13 +4,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The reasons that etcd's client knows by their text (ER-67): they stand alone, while any other is
- * printed with its code. Some that servers do send are not among them.
+ * The error messages that etcd's Go client recognizes. They are printed without a gRPC status code.
+ * Some errors that servers return are not in this list.
  */
 final class KnownErrors {
     private static final String PREFIX = "etcdserver: ";
 
-    /** Behind {@link #PREFIX}. */
+    /** The messages without {@link #PREFIX}. */
     private static final String MESSAGES =
             """
             Peer URLs already exists

@@ -2,7 +2,7 @@ package io.quorate.etcdctl.connection;
 
 import io.grpc.Status;
 
-/** A call that the cluster refused or did not answer; the message is the one Go's client gives. */
+/** Thrown when an RPC fails. The message is the one that etcd's Go client would return. */
 public final class RpcException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -17,12 +17,15 @@ public final class RpcException extends RuntimeException {
         return status;
     }
 
-    /** Whether the server gave this reason. */
+    /** Returns whether the status has exactly this description. */
     public boolean hasDescription(String reason) {
         return reason.equals(status.getDescription());
     }
 
-    /** A reason that etcd's clients know stands alone; all else comes with its code. */
+    /**
+     * Returns only the description for errors that the Go client recognizes, and the full status
+     * otherwise.
+     */
     private static String message(Status status) {
         String description = description(status);
         if (KnownErrors.contains(description)) return description;
@@ -30,7 +33,7 @@ public final class RpcException extends RuntimeException {
         return formatStatus(status);
     }
 
-    /** The status in grpc-go's form. */
+    /** Formats a status as grpc-go does. */
     static String formatStatus(Status status) {
         return "rpc error: code = "
                 + goCodeName(status.getCode())
@@ -42,7 +45,10 @@ public final class RpcException extends RuntimeException {
         return status.getDescription() == null ? "" : status.getDescription();
     }
 
-    /** {@code FAILED_PRECONDITION} is {@code FailedPrecondition} in Go. */
+    /**
+     * Converts a code to its Go name, such as {@code FailedPrecondition} for {@code
+     * FAILED_PRECONDITION}.
+     */
     private static String goCodeName(Status.Code code) {
         if (code == Status.Code.CANCELLED) return "Canceled";
         StringBuilder name = new StringBuilder();

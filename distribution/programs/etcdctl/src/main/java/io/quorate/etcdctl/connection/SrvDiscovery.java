@@ -10,17 +10,18 @@ import io.quorate.cli.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a cluster serves its clients, as SRV records of its domain tell it (CT-12). */
+/** Discovers a cluster's client endpoints from DNS SRV records. */
 public final class SrvDiscovery {
     private SrvDiscovery() {}
 
     /**
-     * Asks DNS; the dot at the end of hosts stays.
+     * Looks up the endpoints of a domain. Host names keep their trailing dot.
      *
-     * @param name of one cluster among several of the domain; may be empty
-     * @param insecure whether those without TLS count; otherwise the user is told of them
-     * @return none when there are insecure ones only
-     * @throws ExitException with code 1 where DNS names none at all
+     * @param name selects one of several clusters in the domain; may be empty
+     * @param insecure whether to accept endpoints without TLS; otherwise they are reported and
+     *     skipped
+     * @return the endpoints; empty if all were skipped
+     * @throws ExitException with code 1 if the domain has no matching records
      */
     public static List<String> endpoints(
             String domain, String name, boolean insecure, Terminal terminal) {

@@ -3,15 +3,15 @@ package io.quorate.etcdctl.printer;
 import io.quorate.api.proto.HashKVResponse;
 import io.quorate.api.proto.StatusResponse;
 
-/** What is printed of single members. */
+/** Per-endpoint results of the {@code endpoint} commands. */
 public final class EndpointResults {
     private EndpointResults() {}
 
     /**
-     * Whether a member serves.
+     * The result of a health check.
      *
-     * @param took how long the answer took, in Go's form
-     * @param error why it is not healthy; empty when it is
+     * @param took the response time in Go's duration format
+     * @param error the reason for an unhealthy result; otherwise empty
      */
     public record Health(String endpoint, boolean healthy, String took, String error) {}
 

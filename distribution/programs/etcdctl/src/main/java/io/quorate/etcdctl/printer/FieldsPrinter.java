@@ -34,7 +34,7 @@ import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;
 
-/** {@code -w fields}: a line {@code "Name" : value} for each field (CT-09). */
+/** Implements {@code -w fields}: one {@code "Name" : value} line per field. */
 final class FieldsPrinter extends Printer {
     private static final String HEADER_FIELD = "header";
 
@@ -266,7 +266,7 @@ final class FieldsPrinter extends Printer {
 
     // ---- auth
 
-    /** Of a change only the header is told. */
+    /** Prints only the response header. */
     @Override
     public void authChange(String message, Message response) {
         var field = response.getDescriptorForType().findFieldByName(HEADER_FIELD);
@@ -277,7 +277,7 @@ final class FieldsPrinter extends Printer {
     public void roleGet(String role, AuthRoleGetResponse response) {
         header(response.getHeader());
         for (Permission permission : response.getPermList()) {
-            // Two spaces, as etcdctl has them.
+            // etcdctl prints two spaces here.
             raw("PermType", " " + permission.getPermType().name());
             quoted("Key", permission.getKey());
             quoted("RangeEnd", permission.getRangeEnd());

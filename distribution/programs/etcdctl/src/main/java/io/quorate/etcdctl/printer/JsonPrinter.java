@@ -26,8 +26,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * {@code -w json}: one line of JSON for each answer (CT-08). Leases and watches have shapes of
- * their own, which Go's client library gave them; with {@code --hex} so have members.
+ * Implements {@code -w json}: one line of JSON per response. Lease and watch responses have the
+ * shapes of the Go client's wrapper types, and member responses have their own shape with {@code
+ * --hex}.
  */
 final class JsonPrinter extends Printer {
     private final boolean hex;
@@ -68,7 +69,7 @@ final class JsonPrinter extends Printer {
         });
     }
 
-    // ---- leases: the header's fields stand beside the answer's
+    // ---- leases: header fields are inlined in the response object
 
     @Override
     public void grant(LeaseGrantResponse response) {
@@ -196,7 +197,7 @@ final class JsonPrinter extends Printer {
     // ---- endpoints
 
     private <T> void array(List<T> elements, Consumer<T> write, JsonWriter json) {
-        // Go prints a list that was never made as null.
+        // Go encodes a nil slice as null.
         if (elements.isEmpty()) {
             json.nullValue();
         } else {

@@ -31,8 +31,8 @@ import io.quorate.cli.terminal.Terminal;
 import java.util.List;
 
 /**
- * Prints the cluster's answers in one of the output formats (CT-07). An answer that a format has no
- * words of its own for goes to {@link #printDefault}.
+ * Prints responses in one output format. Responses for which a format has no specific layout go to
+ * {@link #printDefault}.
  */
 public abstract class Printer {
     final Terminal terminal;
@@ -42,10 +42,10 @@ public abstract class Printer {
     }
 
     /**
-     * The printer of a format.
+     * Returns the printer for a format.
      *
-     * @param hex whether ids (and in the simple format keys and values) are printed in hex
-     * @throws ExitException with code 4 for a format there is not
+     * @param hex whether to print IDs in hexadecimal, and in the simple format also keys and values
+     * @throws ExitException with code 4 if the format is unknown
      */
     public static Printer of(String format, boolean hex, Terminal terminal) {
         return switch (format) {
@@ -59,7 +59,7 @@ public abstract class Printer {
         };
     }
 
-    /** Prints an answer without more words, or refuses it. */
+    /** Prints a response in the format's generic layout, or fails if the format has none. */
     abstract void printDefault(Message response);
 
     static ExitException unsupported(String format) {
@@ -67,7 +67,7 @@ public abstract class Printer {
                 ExitException.BAD_FEATURE, format + " not supported as output format");
     }
 
-    /** Whether lines beside the answer itself are wanted. */
+    /** Returns whether this is the human-readable format, to which commands may add extra lines. */
     public boolean isSimple() {
         return false;
     }
@@ -86,7 +86,7 @@ public abstract class Printer {
         printDefault(response);
     }
 
-    /** Prints the values only; refused by all formats but the simple one. */
+    /** Prints only the values. Only the simple format supports this. */
     public void getValuesOnly(RangeResponse response) {
         throw ExitException.badArguments("print-value-only is only for `--write-out=simple`");
     }
@@ -118,9 +118,9 @@ public abstract class Printer {
     }
 
     /**
-     * Prints what is left of a lease.
+     * Prints a lease's remaining TTL.
      *
-     * @param keys whether its keys were asked for
+     * @param keys whether its attached keys were requested
      */
     public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
         printDefault(response);
@@ -163,7 +163,7 @@ public abstract class Printer {
     }
 
     /**
-     * Prints what became of a downgrade.
+     * Prints the result of a downgrade request.
      *
      * @param action {@code validate}, {@code enable} or {@code cancel}
      */
@@ -182,9 +182,9 @@ public abstract class Printer {
     }
 
     /**
-     * Prints a change of users or roles.
+     * Prints the result of changing a user or role.
      *
-     * @param message the sentence of the simple format
+     * @param message the message for the simple format
      */
     public void authChange(String message, Message response) {
         printDefault(response);

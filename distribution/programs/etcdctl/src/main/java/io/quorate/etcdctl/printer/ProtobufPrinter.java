@@ -13,8 +13,8 @@ import io.quorate.cli.terminal.Terminal;
 import java.util.List;
 
 /**
- * {@code -w protobuf}: the answer's message as it came. Of leases etcdctl prints the header alone,
- * and for a revoked one nothing; so do we.
+ * Implements {@code -w protobuf}: the serialized response. Like etcd's tool, it prints only the
+ * header of lease responses and does not support lease revocation.
  */
 final class ProtobufPrinter extends Printer {
     ProtobufPrinter(Terminal terminal) {

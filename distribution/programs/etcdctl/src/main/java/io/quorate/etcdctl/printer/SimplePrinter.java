@@ -41,7 +41,7 @@ import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;
 
-/** {@code -w simple}: what people read. */
+/** Implements {@code -w simple}, the default human-readable format. */
 final class SimplePrinter extends Printer {
     private static final String ROOT = "root";
     private static final String ALL_KEYS = "\t[, <open ended>";
@@ -60,7 +60,7 @@ final class SimplePrinter extends Printer {
 
     @Override
     void printDefault(Message response) {
-        throw new IllegalStateException("no words for " + response.getClass());
+        throw new IllegalStateException("the simple format cannot print " + response.getClass());
     }
 
     private void line(String line) {
@@ -83,7 +83,7 @@ final class SimplePrinter extends Printer {
         }
     }
 
-    /** {@code \x66\x6f\x6f} (CT-10). */
+    /** Formats bytes as {@code \x66\x6f\x6f}. */
     static String hex(ByteString bytes) {
         StringBuilder text = new StringBuilder(bytes.size() * 4);
         for (byte b : bytes) {
@@ -213,7 +213,7 @@ final class SimplePrinter extends Printer {
         return " cluster " + padId(header.getClusterId());
     }
 
-    /** In hex, padded with spaces to 16 digits. */
+    /** Formats an ID in hexadecimal, left-padded with spaces to 16 characters. */
     private static String padId(long id) {
         String digits = Long.toHexString(id);
         return " ".repeat(16 - digits.length()) + digits;
@@ -280,7 +280,7 @@ final class SimplePrinter extends Printer {
         for (AlarmMember alarm : response.getAlarmsList()) line(alarm(alarm));
     }
 
-    /** Protobuf's text form: zero fields are left out (CT-46). */
+    /** Formats an alarm in protobuf text format, which omits zero fields. */
     private static String alarm(AlarmMember alarm) {
         String member =
                 alarm.getMemberID() == 0

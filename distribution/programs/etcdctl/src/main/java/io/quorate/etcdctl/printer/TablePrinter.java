@@ -8,7 +8,7 @@ import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
 
-/** {@code -w table}: members and endpoints in frames, nothing else. */
+/** Implements {@code -w table}, which supports only member lists and endpoint results. */
 final class TablePrinter extends Printer {
     TablePrinter(Terminal terminal) {
         super(terminal);

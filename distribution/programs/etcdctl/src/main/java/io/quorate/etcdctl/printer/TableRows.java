@@ -9,7 +9,9 @@ import io.quorate.api.proto.StatusResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rows that the simple format joins by commas and the table format frames. */
+/**
+ * Builds the rows that the simple format joins with commas and the table format renders as a table.
+ */
 final class TableRows {
     static final List<String> MEMBER_HEADINGS =
             List.of("ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner");
@@ -91,7 +93,10 @@ final class TableRows {
         return rows;
     }
 
-    /** A member older than 3.4 does not tell its size; that counts as all in use. */
+    /**
+     * Returns the unused share of the database in percent, or 0 if the member reports no size, as
+     * before etcd 3.4.
+     */
     private static long percentNotInUse(StatusResponse response) {
         return response.getDbSize() == 0
                 ? 0

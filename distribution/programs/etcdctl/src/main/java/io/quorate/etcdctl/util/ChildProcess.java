@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** A command that etcdctl runs for the user, on the same terminal and without input. */
+/** Runs a user-supplied command with inherited standard output and error, and without input. */
 public final class ChildProcess {
     private ChildProcess() {}
 
-    /** A command that could not be run; the message is Go's. */
+    /** Thrown when a command cannot be started. The message is the one that Go would report. */
     public static final class ExecException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -24,10 +24,10 @@ public final class ChildProcess {
     }
 
     /**
-     * Runs a command to its end.
+     * Runs a command and waits for it to exit.
      *
-     * @param variables byte strings, added to the environment
-     * @return its exit code
+     * @param variables additional environment variables, as byte strings
+     * @return the command's exit code
      */
     public static int run(List<String> command, Map<String, String> variables)
             throws ExecException {
@@ -64,7 +64,10 @@ public final class ChildProcess {
         return false;
     }
 
-    /** Java's message ends with {@code error: 2 (No such file or directory)}, or with a comma. */
+    /**
+     * Extracts the system error from the JDK's message, which ends with {@code error: 2 (No such
+     * file or directory)} or has the error after its last comma.
+     */
     private static String reason(IOException failure) {
         String message = String.valueOf(failure.getMessage()).strip();
         int parenthesis = message.lastIndexOf('(');

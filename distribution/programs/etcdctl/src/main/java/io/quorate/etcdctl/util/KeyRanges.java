@@ -6,9 +6,12 @@ import io.quorate.api.common.ByteStrings;
 
 import java.nio.charset.StandardCharsets;
 
-/** Keys and the ends of ranges of keys. */
+/** Converts keys and computes range ends. */
 public final class KeyRanges {
-    /** As an end: all keys from the first one on. As a key: the smallest one. */
+    /**
+     * A single zero byte. As a range end it means "no upper bound"; as a key it is the smallest
+     * key.
+     */
     public static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
     private KeyRanges() {}
@@ -21,7 +24,7 @@ public final class KeyRanges {
         return key.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** The first key behind all keys that begin with {@code prefix}; {@link #ZERO} for none. */
+    /** Returns the first key after all keys with this prefix, or {@link #ZERO} if there is none. */
     public static ByteString prefixEnd(ByteString prefix) {
         for (int i = prefix.size() - 1; i >= 0; i--) {
             int last = prefix.byteAt(i) & 0xff;

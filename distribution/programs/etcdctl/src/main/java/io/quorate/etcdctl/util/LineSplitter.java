@@ -7,15 +7,15 @@ import io.quorate.cli.terminal.ExitException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The words of a line that a command reads: {@code watch -i} and {@code txn}. */
+/** Splits the input lines of {@code watch -i} and {@code txn} into arguments. */
 public final class LineSplitter {
     private LineSplitter() {}
 
     /**
-     * Splits a line at white space. A word in double quotes may hold spaces and Go's escapes, one
-     * in single quotes anything but single quotes.
+     * Splits a line at white space. A double-quoted argument may contain spaces and Go escape
+     * sequences; a single-quoted one may contain anything but single quotes.
      *
-     * @throws ExitException with code 3 for a double quoted word with a bad escape
+     * @throws ExitException with code 3 for an invalid escape sequence
      */
     public static List<String> split(String line) {
         List<String> tokens = new ArrayList<>();
@@ -31,7 +31,7 @@ public final class LineSplitter {
                 tokens.add(c == '"' ? unquote(token) : token.substring(1, token.length() - 1));
                 index = end;
             } else if (c == '"' || c == '\'' || isSpace(c)) {
-                // A quote that never ends is left out, as white space is.
+                // An unterminated quote is skipped like white space.
                 index++;
             } else {
                 int tokenEnd = index + 1;

@@ -7,14 +7,14 @@ import io.quorate.cli.terminal.ExitException;
 
 import java.util.List;
 
-/** Addresses of members as Go's client wants them, before it asks a server. */
+/** Validates peer URLs on the client side, as etcd's Go client does. */
 public final class PeerUrls {
     private PeerUrls() {}
 
     /**
-     * Checks them.
+     * Validates each URL.
      *
-     * @throws ExitException with code 1 for the first that is none
+     * @throws ExitException with code 1 for the first invalid URL
      */
     public static void validate(List<String> urls) {
         try {

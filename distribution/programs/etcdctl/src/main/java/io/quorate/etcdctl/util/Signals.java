@@ -4,8 +4,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a command end in order on Ctrl-C or SIGTERM, instead of dying on the spot. {@code Main} ends
- * the process by halting it, so the hook below runs for signals only.
+ * Lets a command shut down gracefully on SIGINT or SIGTERM. {@code Main} exits with {@link
+ * Runtime#halt}, so the shutdown hook runs only for signals.
  */
 public final class Signals {
     private static final int GRACE_SECONDS = 30;
@@ -13,8 +13,8 @@ public final class Signals {
     private Signals() {}
 
     /**
-     * Runs {@code action} when a signal comes, and then gives the command's own thread time to end
-     * the process with its exit code.
+     * Runs {@code action} on a signal, then gives the command's thread up to 30 seconds to exit
+     * with its own code.
      */
     public static void onTermination(Runnable action) {
         Thread hook =

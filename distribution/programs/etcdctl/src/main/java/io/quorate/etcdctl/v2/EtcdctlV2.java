@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code etcdctl} with {@code ETCDCTL_API=2}: the v2 API on the command line, as etcd had it up to
- * 3.5. No class of this package is loaded without that variable.
+ * The v2 command-line client that etcd shipped up to 3.5. No class of this package is loaded unless
+ * {@code ETCDCTL_API=2} is set.
  */
 public final class EtcdctlV2 {
     private EtcdctlV2() {}
@@ -21,7 +21,7 @@ public final class EtcdctlV2 {
     /**
      * Runs one command line.
      *
-     * @param args what was typed after the tool's name, byte strings
+     * @param args the arguments after the program name, as byte strings
      * @return the exit code
      */
     public static int run(Terminal terminal, Map<String, String> environment, List<String> args) {
@@ -44,7 +44,7 @@ public final class EtcdctlV2 {
                 .withPersistentFlags(GLOBAL_FLAGS);
     }
 
-    /** For data directories, unlike all others (C2-20). */
+    /** Returns the only v2 command that works on a data directory rather than a cluster. */
     private static Command backup() {
         return Command.leaf(
                 "backup",

@@ -3,7 +3,7 @@ package io.quorate.etcdctl.v2;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
-/** While it is open, Ctrl-C ends the tool with exit code 0: it is how one leaves a watch. */
+/** While open, makes Ctrl-C exit with code 0, which is the normal way to stop a watch. */
 final class ExitOnSignal implements AutoCloseable {
     private final Thread hook;
 
@@ -23,7 +23,7 @@ final class ExitOnSignal implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException shutdownInProgress) {
-            // The hook ends the process in a moment.
+            // The hook is about to halt the process.
         }
     }
 }

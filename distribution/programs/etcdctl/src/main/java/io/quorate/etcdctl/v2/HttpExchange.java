@@ -33,21 +33,21 @@ final class HttpExchange {
     private HttpExchange() {}
 
     /**
-     * What came back.
+     * An HTTP response.
      *
-     * @param headers by their names in small letters
+     * @param headers the headers by lower-case name
      * @param body a byte string
      */
     record V2Response(int status, Map<String, String> headers, String body) {}
 
     /**
-     * Sends a request and reads the whole answer, by the calling thread.
+     * Sends a request and reads the whole response on the calling thread.
      *
-     * @param authorization the value of that header; empty for nobody
-     * @param headerDeadline until when the answer must have begun
-     * @param bodyDeadline until when it must have come
-     * @throws SocketTimeoutException when one of them has passed
-     * @throws V2Exception for any other failure, in Go's words
+     * @param authorization the value of the {@code Authorization} header, or empty to omit it
+     * @param headerDeadline the deadline for the response headers
+     * @param bodyDeadline the deadline for the whole response
+     * @throws SocketTimeoutException if a deadline expires
+     * @throws V2Exception for any other failure, with Go's error message
      */
     static V2Response send(
             String endpoint,

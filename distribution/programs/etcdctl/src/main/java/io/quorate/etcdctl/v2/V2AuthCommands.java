@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** {@code auth}, {@code user} and {@code role} with their commands (C2-21). */
+/** The v2 {@code auth}, {@code user} and {@code role} commands. */
 final class V2AuthCommands {
     private static final String PATH = "/v2/auth/";
     private static final int OK = 200;
@@ -168,7 +168,7 @@ final class V2AuthCommands {
         V2Context context = new V2Context(invocation);
         V2Client cluster = context.connect();
         V2Response existing = sendUnchecked(context, cluster, V2Request.get(path("role", role)));
-        // A server takes a second one of the same name as a change of the first.
+        // Check first, because the server treats a PUT to an existing role as an update.
         if (existing.status() == OK) throw error("Role " + role + " already exists");
         put(context, cluster, "role", role, json -> {});
         invocation.terminal().println("Role " + role + " created");
@@ -186,7 +186,7 @@ final class V2AuthCommands {
                 .forEach(path -> invocation.terminal().println(path));
     }
 
-    /** The paths that a role may read or write, each as it is printed. */
+    /** Returns the paths that a role may read or write, formatted as output lines. */
     private static List<String> paths(JsonReader json, String access) {
         List<String> paths = new ArrayList<>();
         readField(
@@ -243,7 +243,7 @@ final class V2AuthCommands {
         invocation.terminal().println("Role " + role + " updated");
     }
 
-    // ---- what both have
+    // ---- shared by users and roles
 
     private static String nameArgument(Invocation invocation, String kind) {
         if (invocation.arguments().size() == 1) return invocation.arguments().getFirst();
@@ -309,7 +309,7 @@ final class V2AuthCommands {
         throw V2Context.failed(parseError(response));
     }
 
-    /** Why members refuse something, in their words. */
+    /** Converts an error response to an exception with the server's message. */
     static V2Exception parseError(V2Response response) {
         try {
             return V2Client.read(
@@ -333,7 +333,9 @@ final class V2AuthCommands {
         }
     }
 
-    /** Reads one field of an object, and passes over the others; null is an object without any. */
+    /**
+     * Reads one field of an object and skips the others. JSON null is treated as an empty object.
+     */
     private static void readField(JsonReader json, String field, Runnable parser) {
         if (json.kind() == JsonReader.Kind.LITERAL) {
             json.skip();
@@ -345,7 +347,7 @@ final class V2AuthCommands {
         }
     }
 
-    /** The names in a list of texts, or of objects that have them in a field. */
+    /** Reads an array whose elements are names, or objects with the name in {@code field}. */
     private static List<String> names(JsonReader json, String list, String field) {
         List<String> names = new ArrayList<>();
         readField(

@@ -18,10 +18,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The members that may be asked, one after the other until one answers. Used by one thread.
+ * Sends v2 requests to a cluster, failing over from one endpoint to the next. Not thread-safe.
  *
- * <p>A request that might do harm if it were done twice goes to another member only if the first
- * has surely not seen it.
+ * <p>A non-idempotent request is sent to another endpoint only if the previous one certainly did
+ * not receive it.
  */
 final class V2Client {
     private static final int SERVER_ERROR = 500;
@@ -37,11 +37,11 @@ final class V2Client {
     }
 
     /**
-     * How to speak to all members.
+     * Connection options for all endpoints.
      *
-     * @param authorization value of that HTTP header; empty for nobody
-     * @param headerTimeout how long the beginning of an answer may take
-     * @param debug where to tell of each request
+     * @param authorization the value of the {@code Authorization} header, or empty to omit it
+     * @param headerTimeout the time to wait for response headers; zero for no limit
+     * @param debug the terminal on which to log each request, if any
      */
     record Options(
             String authorization,
@@ -60,15 +60,15 @@ final class V2Client {
         return shuffled;
     }
 
-    /** The members' addresses with a separator between them. */
+    /** Returns the endpoints joined by a separator. */
     String endpoints(String separator) {
         return String.join(separator, endpoints);
     }
 
     /**
-     * Asks the members for their addresses, and uses these from now on (C2-02).
+     * Replaces the endpoints with the client URLs that the members advertise.
      *
-     * @return false when they have published none
+     * @return false if they advertise none
      */
     boolean sync(Duration timeout) throws V2Exception {
         List<String> published = new ArrayList<>();
@@ -82,7 +82,7 @@ final class V2Client {
         return true;
     }
 
-    /** Sends a request that waits for an event, however long that takes. */
+    /** Sends a watch request and waits indefinitely for the response. */
     V2Response sendWithoutTimeout(V2Request request) throws V2Exception {
         return send(request, NO_TIMEOUT);
     }
@@ -90,7 +90,7 @@ final class V2Client {
     /**
      * Sends a request.
      *
-     * @param timeout for all members together
+     * @param timeout the total time for all attempts
      */
     V2Response send(V2Request request, Duration timeout) throws V2Exception {
         Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -98,7 +98,7 @@ final class V2Client {
         for (String endpoint : List.copyOf(endpoints)) {
             try {
                 V2Response response = send(endpoint, request, deadline);
-                // The next request begins with the member that has answered.
+                // Try this endpoint first for the next request.
                 Collections.rotate(endpoints, -endpoints.indexOf(endpoint));
                 return response;
             } catch (V2Exception e) {
@@ -111,7 +111,7 @@ final class V2Client {
         throw request.atMostOnce() ? failures.getFirst() : V2Exception.allEndpointsFailed(failures);
     }
 
-    /** What one member says of its health; also when it says that it is not healthy. */
+    /** Returns one member's {@code /health} response, whatever its status code. */
     V2Response health(String member) throws V2Exception {
         Duration headerTimeout =
                 options.headerTimeout().isZero() ? NO_TIMEOUT : options.headerTimeout();
@@ -162,12 +162,12 @@ final class V2Client {
                 : member + " returns server error [" + status + "]";
     }
 
-    /** Reads an answer of any shape. */
+    /** Parses a JSON response body. */
     interface BodyParser<T> {
         T read(JsonReader json);
     }
 
-    /** The texts of an array. */
+    /** Reads an array of strings. Any other value yields an empty list. */
     static List<String> readStrings(JsonReader json) {
         List<String> values = new ArrayList<>();
         if (json.kind() != JsonReader.Kind.ARRAY) {
@@ -180,7 +180,10 @@ final class V2Client {
         return values;
     }
 
-    /** What the body says, if it is JSON of that shape. */
+    /**
+     * Parses a response body, and fails with the Go client's message if it is not the expected
+     * JSON.
+     */
     static <T> T read(V2Response response, BodyParser<T> parser) throws V2Exception {
         try {
             JsonReader json = new JsonReader(ByteStrings.decodeUtf8(response.body()));

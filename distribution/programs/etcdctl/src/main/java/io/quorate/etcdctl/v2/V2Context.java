@@ -23,16 +23,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One run of a command: global flags and variables, the cluster, and how it ends (C2-01, C2-22).
+ * The context of one v2 command: its global flags and environment variables, the client and the
+ * exit codes.
  */
 final class V2Context {
-    /** Exit codes: a mistake in the line, or what no other code is for. */
+    /** Exit code for usage errors and failures without a more specific code. */
     static final int ERROR = 1;
 
-    /** No member can be reached. */
+    /** Exit code when no member is reachable. */
     static final int BAD_CONNECTION = 2;
 
-    /** A member refuses. */
+    /** Exit code when the server rejects a request. */
     static final int SERVER_ERROR = 4;
 
     static final int UNHEALTHY = 5;
@@ -59,14 +60,17 @@ final class V2Context {
         return invocation.arguments();
     }
 
-    /** For a request with all its tries. */
+    /** Returns the timeout of a request, including all retries. */
     Duration timeout() {
         return flags.getDuration("total-timeout");
     }
 
-    // ---- the cluster
+    // ---- connecting
 
-    /** The cluster, at the addresses that it has published itself unless {@code --no-sync}. */
+    /**
+     * Returns a client for the members' advertised URLs or, with {@code --no-sync}, for the
+     * configured endpoints.
+     */
     V2Client connect() {
         V2Client cluster = connectWithoutSync();
         if (!flags.getBoolean("no-sync")) sync(cluster);
@@ -88,13 +92,13 @@ final class V2Context {
                 throw new ExitException(SERVER_ERROR, "Error:  client: no endpoints available");
             }
         } catch (V2Exception e) {
-            // A server that answers something else may still know keys.
+            // A server that responds but cannot list its members may still serve keys.
             if (e.stage() != Stage.RECEIVED) throw failed(BAD_CONNECTION, e);
         }
         debug("got endpoints(" + cluster.endpoints(",") + ") after sync");
     }
 
-    /** The cluster at the addresses that were given. */
+    /** Returns a client for the configured endpoints. */
     V2Client connectWithoutSync() {
         List<String> endpoints = endpoints();
         Optional<Terminal> debug =
@@ -131,7 +135,7 @@ final class V2Context {
             GoUrl parsed = GoUrl.parse(url);
             if (!parsed.host().isEmpty() || parsed.scheme().startsWith("unix")) return url;
         } catch (InvalidValueException e) {
-            // Told below.
+            // Reported below.
         }
         throw new ExitException(
                 ERROR,
@@ -173,7 +177,7 @@ final class V2Context {
         return "Basic " + Base64.getEncoder().encodeToString(ByteStrings.toArray(userAndPassword));
     }
 
-    /** Asks for a password. */
+    /** Prompts for a password. */
     String readPassword(String prompt) {
         try {
             return CredentialPrompt.readPassword(prompt, terminal());
@@ -213,20 +217,20 @@ final class V2Context {
         throw new ExitException(ERROR, "open " + name + ": " + reason);
     }
 
-    // ---- the end
+    // ---- errors
 
-    /** A failed request, as the commands for keys tell it. */
+    /** Converts a failure to the error format of the key commands. */
     static ExitException failed(int code, V2Exception failure) {
         String detail = failure.detail().isEmpty() ? "" : "\n" + failure.detail();
         return new ExitException(code, "Error:  " + failure.getMessage() + detail);
     }
 
-    /** An argument that is missing. */
+    /** Returns the error for a missing argument. */
     static ExitException missingArgument(String name) {
         return new ExitException(ERROR, "Error:  " + name + " required");
     }
 
-    /** A failed request, as the commands for members and users tell it. */
+    /** Converts a failure to the error format of the member and auth commands. */
     static ExitException failed(V2Exception failure) {
         return new ExitException(ERROR, failure.getMessage());
     }

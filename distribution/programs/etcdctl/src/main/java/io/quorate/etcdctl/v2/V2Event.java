@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What {@code /v2/keys} answers: an action and the node it was for. All texts are byte strings.
+ * A response of {@code /v2/keys}: an action and the affected node. All strings are byte strings.
  *
- * @param previousNode the node as it was, if there was one and it changed
- * @param index of the store when the answer began; 0 where the member does not say
+ * @param previousNode the node's previous state, if it existed and was changed
+ * @param index the {@code X-Etcd-Index} header, or "0" if it is missing
  */
 record V2Event(String action, Node node, Optional<Node> previousNode, String index) {
     private static final int OK = 200;
@@ -23,8 +23,8 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
     /**
      * A key or a directory.
      *
-     * @param expiration as the member writes it; empty for none
-     * @param ttl in seconds; 0 for none
+     * @param expiration the expiration time as the server formats it, or empty
+     * @param ttl the TTL in seconds, or 0 if there is none
      */
     record Node(
             String key,
@@ -36,7 +36,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
             String expiration,
             long ttl) {}
 
-    /** Reads an answer; an error that the member tells becomes a failure. */
+    /** Parses a response. An error response is thrown as an exception. */
     static V2Event of(V2Response response) throws V2Exception {
         if (response.status() != OK && response.status() != CREATED) {
             String error = V2Client.read(response, V2Event::readError);
@@ -77,7 +77,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         }
         return new V2Event(
                 action,
-                node.orElseThrow(() -> new IllegalArgumentException("an event without a node")),
+                node.orElseThrow(() -> new IllegalArgumentException("the event has no node")),
                 previousNode,
                 index);
     }
@@ -117,7 +117,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         return action.equals("delete");
     }
 
-    /** As etcd's tool prints it: all fields in its order, without nodes below. */
+    /** Returns the event as etcd's tool prints it: the same field order, without child nodes. */
     String toJson() {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("action").value(action);
         write(json.name("node"), node);

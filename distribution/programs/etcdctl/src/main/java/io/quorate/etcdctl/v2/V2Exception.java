@@ -2,17 +2,17 @@ package io.quorate.etcdctl.v2;
 
 import java.util.List;
 
-/** No answer, or one that refuses; the message is that of etcd's client. */
+/** Thrown when a v2 request fails or is rejected. The message is that of etcd's Go client. */
 final class V2Exception extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** How far a request came. */
+    /** How far a failed request progressed. */
     enum Stage {
-        /** No member has seen it. */
+        /** No member received the request. */
         NOT_SENT,
-        /** The connection broke, or there was no time left. */
+        /** The connection broke or the deadline expired. */
         INTERRUPTED,
-        /** A member took it, and may have done it. */
+        /** A member received the request and may have applied it. */
         RECEIVED
     }
 
@@ -29,7 +29,7 @@ final class V2Exception extends Exception {
         this.detail = detail;
     }
 
-    /** No member answered. */
+    /** Combines the failures of all endpoints. */
     static V2Exception allEndpointsFailed(List<V2Exception> failures) {
         StringBuilder message =
                 new StringBuilder("client: etcd cluster is unavailable or misconfigured");
@@ -47,7 +47,7 @@ final class V2Exception extends Exception {
         return new V2Exception(furthest, message.toString(), detail.toString());
     }
 
-    /** Each member's failure on a line of its own; empty where there is nothing to add. */
+    /** Returns one line per failed endpoint, or an empty string for a single failure. */
     String detail() {
         return detail;
     }

@@ -11,21 +11,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The flags of a command of the v2 tool, which reads them as Go's own package does.
+ * Parses the flags of a v2 command by the rules of Go's {@code flag} package.
  *
- * @param flags that may be given
+ * @param flags the accepted flags
  */
 record V2FlagParser(List<Flag> flags) {
 
     /**
-     * What was read.
+     * A parsed command line.
      *
-     * @param flags each as {@code --name=value}, which the v3 tool's rules understand too
-     * @param remainingArgs all from the first argument on
+     * @param flags each flag as {@code --name=value}, which the v3 parser also accepts
+     * @param remainingArgs the arguments from the first positional one onward
      */
     record Result(List<String> flags, List<String> remainingArgs) {}
 
-    /** A flag by the name that was typed, with the words that Go has for a bad value. */
+    /**
+     * A flag under the name that the user typed, with the {@code flag} package's messages for
+     * invalid values.
+     */
     private record NamedFlag(Flag flag, String name) implements FlagSpec {
         @Override
         public boolean isBoolean() {
@@ -43,7 +46,7 @@ record V2FlagParser(List<Flag> flags) {
         }
     }
 
-    /** Reads flags up to the first word that is none. */
+    /** Parses flags up to the first positional argument. */
     Result parse(List<String> args) throws UsageException {
         GoFlags<NamedFlag> parsed = GoFlags.parse(args, this::find, unknown -> "");
         return new Result(
@@ -62,9 +65,9 @@ record V2FlagParser(List<Flag> flags) {
     }
 
     /**
-     * Puts the flags of a command before its arguments, up to {@code --}. A word behind a flag
-     * without {@code =} goes along, be it the flag's value or, behind a switch, the first argument;
-     * flags after that one are arguments then, as in etcd's tool.
+     * Moves the flags before {@code --} in front of the positional arguments. The argument after a
+     * flag without {@code =} moves with it, even if the flag is boolean. As in etcd's tool, later
+     * flags are then treated as positional arguments.
      */
     List<String> moveFlagsFirst(List<String> args) {
         List<String> reordered = new ArrayList<>();

@@ -10,7 +10,7 @@ import io.quorate.cli.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;
 
-/** {@code cluster-health} (C2-19). */
+/** The v2 {@code cluster-health} command. */
 final class V2HealthCommand {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
@@ -68,7 +68,10 @@ final class V2HealthCommand {
         }
     }
 
-    /** Whether all members are healthy. */
+    /**
+     * Prints the health of each member and of the cluster, and returns whether all members are
+     * healthy.
+     */
     private boolean check(List<V2Member> members) {
         long healthy = members.stream().filter(this::isHealthy).count();
         boolean allHealthy = healthy == members.size();
@@ -112,7 +115,7 @@ final class V2HealthCommand {
         return false;
     }
 
-    /** Servers before 3.3 say it without quotes. */
+    /** Parses a health response. Servers before etcd 3.3 send a boolean instead of a string. */
     private static boolean parseHealth(JsonReader json) {
         boolean healthy = false;
         for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {

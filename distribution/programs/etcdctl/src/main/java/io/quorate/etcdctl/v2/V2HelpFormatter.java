@@ -9,16 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The help texts of the v2 tool.
+ * Formats the help texts of the v2 tool.
  *
- * @param root with all its commands
+ * @param root the root command
  */
 record V2HelpFormatter(Command root, String version) {
 
-    /** What two columns show of a thing, and what it is for. */
+    /** A command or flag and its description. */
     private record Row(String name, String text) {}
 
-    /** The help of the tool itself. */
+    /** Returns the help of the root command. */
     String rootHelp(List<Flag> flags) {
         StringBuilder out = new StringBuilder();
         section(out, "NAME", root.name() + " - " + root.summary());
@@ -35,9 +35,9 @@ record V2HelpFormatter(Command root, String version) {
     }
 
     /**
-     * The help of a command.
+     * Returns the help of a subcommand.
      *
-     * @param path its name with those before it
+     * @param path its full name, starting with the program name
      */
     String of(Command command, String path) {
         StringBuilder out = new StringBuilder();

@@ -12,7 +12,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The commands for keys and directories (C2-03 to C2-12). */
+/** The v2 commands for keys and directories. */
 final class V2KeyCommands {
     private static final String PATH = "/v2/keys";
     private static final Flag TTL = Flag.integer("ttl", "key time-to-live in seconds");
@@ -32,7 +32,7 @@ final class V2KeyCommands {
 
     private V2KeyCommands() {}
 
-    /** Which node a change is for: any, one that is there, or one that is not. */
+    /** The {@code prevExist} precondition of a write. */
     private enum PrevExist {
         ANY,
         YES,
@@ -111,7 +111,7 @@ final class V2KeyCommands {
                         TTL));
     }
 
-    // ---- changes
+    // ---- writes
 
     private static void set(Invocation invocation) {
         Parameters query =
@@ -216,7 +216,7 @@ final class V2KeyCommands {
         return execute(context, cluster, V2Request.get(query.appendTo(path(key))));
     }
 
-    // ---- what all have
+    // ---- helpers
 
     private static V2Event execute(V2Context context, V2Client cluster, V2Request request) {
         try {
@@ -237,17 +237,22 @@ final class V2KeyCommands {
             String input = context.terminal().readAll();
             if (!input.isEmpty()) return input;
         } catch (IOException e) {
-            // As good as nothing.
+            // Treated as a missing value.
         }
         throw V2Context.missingArgument("value");
     }
 
-    /** Where a key is: its shortest path, for a server would answer any other with a detour. */
+    /**
+     * Returns the URL path of a key in canonical form, because the server redirects any other form.
+     */
     static String path(String key) {
         return V2Request.escapePath(PATH + canonicalize(key));
     }
 
-    /** A slash before each name, none at the end. */
+    /**
+     * Normalizes a key: a leading slash, no trailing slash, and no empty, {@code .} or {@code ..}
+     * segments.
+     */
     static String canonicalize(String key) {
         Deque<String> segments = new ArrayDeque<>();
         for (String segment : key.split("/")) {
@@ -262,7 +267,7 @@ final class V2KeyCommands {
         for (V2Event.Node child : node.nodes()) print(child, appendSlash, terminal);
     }
 
-    /** Prints an event as {@code --output} says (C2-23, C2-24). */
+    /** Prints an event in the format selected by {@code --output}. */
     static void print(V2Context context, V2Event event) {
         Terminal terminal = context.terminal();
         String previous = event.previousNode().map(V2Event.Node::value).orElse("");

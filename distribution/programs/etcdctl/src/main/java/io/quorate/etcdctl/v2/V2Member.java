@@ -10,22 +10,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A member as {@code /v2/members} tells of it.
+ * A member as returned by {@code /v2/members}.
  *
- * @param id in hexadecimal digits
- * @param name empty until it has started
+ * @param id the ID in hexadecimal
+ * @param name empty if the member has not started yet
  */
 record V2Member(String id, String name, List<String> peerUrls, List<String> clientUrls) {
     static final String PATH = "/v2/members";
     private static final int OK = 200;
 
-    /** All members. */
+    /** Lists all members. */
     static List<V2Member> list(V2Client cluster, Duration timeout) throws V2Exception {
         V2Response response = requireOk(cluster.send(V2Request.get(PATH), timeout));
         return V2Client.read(response, V2Member::readAll);
     }
 
-    /** The member that leads. */
+    /** Returns the current leader. */
     static V2Member leader(V2Client cluster, Duration timeout) throws V2Exception {
         V2Response response = requireOk(cluster.send(V2Request.get(PATH + "/leader"), timeout));
         return V2Client.read(response, V2Member::read);

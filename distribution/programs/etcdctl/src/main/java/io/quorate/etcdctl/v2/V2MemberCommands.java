@@ -14,7 +14,7 @@ import io.quorate.etcdctl.v2.V2Exception.Stage;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** {@code member} with its commands (C2-15 to C2-18). */
+/** The v2 {@code member} commands. */
 final class V2MemberCommands {
     private static final int CREATED = 201;
     private static final int NO_CONTENT = 204;

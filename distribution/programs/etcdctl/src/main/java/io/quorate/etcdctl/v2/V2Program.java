@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Runs a line of the v2 tool. It was written with another library than the v3 one, so that the two
- * differ in how they read flags, what they say to mistakes, and how their help looks.
+ * Runs a v2 command line. etcd's v2 tool uses a different Go library than the v3 tool, so flag
+ * parsing, error messages and help layout differ.
  */
 final class V2Program {
     private static final int NO_SUCH_COMMAND = 3;
@@ -30,10 +30,10 @@ final class V2Program {
     private final V2HelpFormatter help;
 
     /**
-     * A tool.
+     * Creates a program.
      *
-     * @param root the tool itself, whose inheritable flags are the global ones
-     * @param version of etcd, such as {@code 3.7.3}
+     * @param root the root command, whose persistent flags are the global flags
+     * @param version the etcd version to report, such as {@code 3.7.3}
      */
     V2Program(Command root, String version, Terminal terminal, Map<String, String> environment) {
         this.root = root;
@@ -46,7 +46,7 @@ final class V2Program {
     /**
      * Runs one command line.
      *
-     * @param args what was typed after the tool's name, byte strings
+     * @param args the arguments after the program name, as byte strings
      * @return the exit code
      */
     int run(List<String> args) {
@@ -90,10 +90,10 @@ final class V2Program {
     }
 
     /**
-     * Follows the words down the tree.
+     * Descends the command tree and runs the selected command.
      *
-     * @param path the names of the commands so far
-     * @param global flags that were read before
+     * @param path the full name of {@code parent}
+     * @param global the global flags that were already parsed
      */
     private int resolve(Command parent, String path, List<String> args, List<String> global) {
         String name = args.getFirst();

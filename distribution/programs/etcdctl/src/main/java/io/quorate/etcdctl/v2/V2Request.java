@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * One request of the v2 API, which any member can answer.
+ * A v2 API request that any member can serve.
  *
- * @param escapePath escaped, with the query
- * @param contentType of the body; empty without one
+ * @param escapePath the escaped path, including the query
+ * @param contentType the content type, or empty if there is no body
  * @param body a byte string
- * @param atMostOnce whether it may do harm to send it to a second member when the first does not
- *     answer
+ * @param atMostOnce whether the request is not idempotent, so it must not be resent to another
+ *     member after it may have been received
  */
 record V2Request(
         String method, String escapePath, String contentType, String body, boolean atMostOnce) {
@@ -36,12 +36,12 @@ record V2Request(
         return new V2Request(method, path, FORM, parameters.toString(), atMostOnce);
     }
 
-    /** Whether the answer comes when something happens. */
+    /** Returns whether this is a long-polling watch request. */
     boolean isWatch() {
         return escapePath.contains("&wait=true&");
     }
 
-    /** Names and values of a form or a query, in the order of the names. */
+    /** Form or query parameters, sorted by name. */
     static final class Parameters {
         private final Map<String, String> values = new TreeMap<>();
 
@@ -50,12 +50,12 @@ record V2Request(
             return this;
         }
 
-        /** The field, unless its value is one that says nothing. */
+        /** Adds a parameter unless its value equals the default. */
         Parameters withUnless(Object defaultValue, String name, Object value) {
             return value.equals(defaultValue) ? this : with(name, value);
         }
 
-        /** The path with these as its query. */
+        /** Returns the path with these parameters as its query string. */
         String appendTo(String path) {
             return values.isEmpty() ? path : path + "?" + this;
         }
@@ -72,7 +72,7 @@ record V2Request(
         }
     }
 
-    /** A path of these names: what has a meaning in a URL is escaped, but slashes. */
+    /** Percent-encodes a URL path, keeping its slashes. */
     static String escapePath(String bytes) {
         return escape(bytes, "$&+,/:;=@");
     }

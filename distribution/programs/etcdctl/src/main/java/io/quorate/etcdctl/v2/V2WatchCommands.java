@@ -11,7 +11,7 @@ import io.quorate.etcdctl.v2.V2Request.Parameters;
 import java.util.List;
 import java.util.Map;
 
-/** {@code watch} and {@code exec-watch} (C2-13, C2-14). */
+/** The v2 {@code watch} and {@code exec-watch} commands. */
 final class V2WatchCommands {
     private static final Flag AFTER_INDEX =
             Flag.integer("after-index", "watch after the given index");
@@ -74,7 +74,7 @@ final class V2WatchCommands {
         return event;
     }
 
-    /** The next event, however long it takes. */
+    /** Blocks until the next event. */
     private V2Event nextEvent() {
         Parameters query =
                 new Parameters()
@@ -84,7 +84,7 @@ final class V2WatchCommands {
         V2Request request = V2Request.get(query.appendTo(V2KeyCommands.path(key)));
         try {
             V2Response response = cluster.sendWithoutTimeout(request);
-            // A member that stops ends the answer before it has begun.
+            // A member that shuts down ends the response with an empty body.
             while (response.body().isEmpty()) response = cluster.sendWithoutTimeout(request);
             V2Event event = V2Event.of(response);
             waitIndex = event.node().modifiedIndex() + 1;
@@ -112,7 +112,7 @@ final class V2WatchCommands {
                             .printlnErr("Ignored dir " + event.node().key() + " change");
                     continue;
                 }
-                // The next event does not wait for the command.
+                // Run asynchronously, so that the command does not delay the next event.
                 Thread.ofVirtual()
                         .start(() ->
                                 run(

@@ -36,7 +36,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The expected texts are what etcdctl 3.7.3 printed. */
+/** The expected output was recorded from etcdctl 3.7.3. */
 final class PrinterTest {
     private static final ResponseHeader HEADER =
             ResponseHeader.newBuilder()

@@ -20,9 +20,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the v2 tool refuses before it asks a cluster, in the words of etcd 3.4's, and what it does
- * with answers that a healthy member does not give. {@code distribution/testing/e2e} runs it beside
- * the real one.
+ * Tests argument errors against the messages of etcdctl 3.4, and the handling of abnormal
+ * responses. The end-to-end tests compare the tool with the real one.
  */
 final class EtcdctlV2Test {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -129,7 +128,10 @@ final class EtcdctlV2Test {
         }
     }
 
-    /** A member that went away may have done it; done once more, there were two keys. */
+    /**
+     * The member may have applied the request before it disconnected, so a retry could create two
+     * keys.
+     */
     @Test
     void nonIdempotentRequestIsNotRetried() {
         try (var first = new FakeMember(request -> "");

@@ -13,8 +13,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 
 /**
- * A member that answers what it is told to, byte for byte. An empty answer ends the connection, as
- * a member that stops does.
+ * An HTTP server that sends scripted raw responses. An empty response closes the connection, like a
+ * member that shuts down.
  */
 final class FakeMember implements AutoCloseable {
     private final ServerSocket listener;
@@ -22,7 +22,9 @@ final class FakeMember implements AutoCloseable {
     private final List<String> requests = new CopyOnWriteArrayList<>();
 
     /**
-     * @param responses by the first line of a request without its version
+     * Starts the server.
+     *
+     * @param responses maps a request line, without the HTTP version, to the raw response
      */
     FakeMember(UnaryOperator<String> responses) {
         this.responses = responses;
@@ -34,7 +36,7 @@ final class FakeMember implements AutoCloseable {
         Thread.ofVirtual().start(this::serve);
     }
 
-    /** A whole answer with its length. */
+    /** Returns a complete 200 response with this body. */
     static String ok(String body) {
         int length = body.getBytes(StandardCharsets.UTF_8).length;
         return "HTTP/1.1 200 OK\r\nX-Etcd-Index: 9\r\nContent-Length: "
@@ -47,7 +49,7 @@ final class FakeMember implements AutoCloseable {
         return "http://127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** What it was asked, each with its body behind a space. */
+    /** Returns the received request lines, each followed by a space and its body, if any. */
     List<String> requests() {
         return requests;
     }

@@ -16,7 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** Pages of plain HTTP that members serve. Any thread. */
+/** Fetches HTTP endpoints, such as {@code /metrics}, from the members. Thread-safe. */
 final class MemberHttpClient {
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
@@ -28,14 +28,14 @@ final class MemberHttpClient {
     }
 
     /**
-     * A page of some member, of the first that has it.
+     * Tries the members in random order and returns the first successful response body.
      *
-     * @throws IOException when none of them does
+     * @throws IOException if all members fail
      */
     String get(String path) throws IOException {
         List<String> endpoints = new ArrayList<>(client.endpoints());
         Collections.shuffle(endpoints);
-        IOException failure = new IOException("no member at " + endpoints + " serves " + path);
+        IOException failure = new IOException("cannot fetch " + path + " from any of " + endpoints);
         for (String endpoint : endpoints) {
             try {
                 return get(endpoint, path);

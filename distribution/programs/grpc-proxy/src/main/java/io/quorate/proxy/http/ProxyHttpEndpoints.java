@@ -15,9 +15,9 @@ import io.quorate.proxy.upstream.Upstream;
 import java.io.IOException;
 
 /**
- * What probes and dashboards ask the proxy (GP-14): {@code /metrics} is a member's page, {@code
- * /proxy/metrics} its own; {@code /health} and {@code /proxy/health} tell whether the cluster
- * answers through it.
+ * The proxy's HTTP endpoints. {@code /metrics} returns a member's metrics and {@code
+ * /proxy/metrics} the proxy's own. {@code /health} and {@code /proxy/health} report whether the
+ * cluster responds through the proxy.
  */
 public final class ProxyHttpEndpoints {
     private static final Header PROMETHEUS_CONTENT_TYPE =
@@ -33,7 +33,10 @@ public final class ProxyHttpEndpoints {
         this.members = new MemberHttpClient(upstream.client());
     }
 
-    /** To be called after other routes. */
+    /**
+     * Adds the routes, including a catch-all, so it must be called after all other routes are
+     * added.
+     */
     public void addTo(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter());
         routing.any("/metrics", this::memberMetrics);

@@ -8,9 +8,9 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Keys from one on, up to and without another.
+ * A half-open key range.
  *
- * @param end empty for the end of all keys
+ * @param end the exclusive upper bound, or empty if there is none
  */
 record KeyRange(ByteString from, Optional<ByteString> end) {
     static final KeyRange ALL = new KeyRange(ByteString.EMPTY, Optional.empty());
@@ -19,7 +19,7 @@ record KeyRange(ByteString from, Optional<ByteString> end) {
             ByteString.unsignedLexicographicalComparator();
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-    /** As requests have it: without a range end it is the key alone. */
+    /** Converts the key and range end of a request. An empty range end selects the single key. */
     static KeyRange of(ByteString key, ByteString rangeEnd) {
         if (rangeEnd.isEmpty()) {
             return new KeyRange(key, Optional.of(key.concat(ZERO)));

@@ -11,14 +11,14 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sees to serializable reads not going back in time although each may be answered by another
- * member: one that is behind what this proxy has seen is asked again, at the next one, and at last
- * of all members together ({@code --experimental-serializable-ordering}). Any thread.
+ * Keeps serializable reads monotonic across members ({@code --experimental-serializable-ordering}).
+ * A response older than the highest revision that this proxy has seen is retried on the next
+ * member, and finally as a linearizable read. Thread-safe.
  */
 public final class MonotonicReads {
     private final AtomicLong highestRevision = new AtomicLong();
 
-    /** Remembers how far the cluster was when it answered. */
+    /** Decorates a call so that it records the revision of each response. */
     public UnaryCall trackRevision(UnaryCall next) {
         return (request, caller) -> {
             byte[] response = next.invoke(request, caller);
@@ -28,9 +28,10 @@ public final class MonotonicReads {
     }
 
     /**
-     * Range.
+     * Decorates the Range RPC.
      *
-     * @param attempts how often to ask single members
+     * @param attempts the number of serializable attempts before falling back to a linearizable
+     *     read
      */
     public UnaryCall enforce(UnaryCall next, int attempts) {
         UnaryCall tracked = trackRevision(next);
@@ -50,7 +51,7 @@ public final class MonotonicReads {
         };
     }
 
-    /** Every answer begins with a header. */
+    /** Reads the revision from the header, which is the first field of every response. */
     private static long revision(byte[] response) {
         try {
             CodedInputStream in = CodedInputStream.newInstance(response);
@@ -58,7 +59,7 @@ public final class MonotonicReads {
                     ? 0
                     : ResponseHeader.parseFrom(in.readByteArray()).getRevision();
         } catch (IOException e) {
-            return 0; // the client will find out
+            return 0; // the client will report the malformed response
         }
     }
 }

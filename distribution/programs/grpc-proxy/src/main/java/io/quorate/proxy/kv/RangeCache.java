@@ -13,6 +13,8 @@ import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.MessageTranslation;
 import io.quorate.proxy.upstream.UnaryCall;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,13 +27,12 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Answers to reads, for clients that are content with an old one: {@code serializable} reads are
- * answered from here when the same was read before (GP-07). What is written through this proxy
- * drops the answers that it changes; what others write is seen when an answer has grown too old.
+ * An LRU cache of Range responses that serves serializable reads. Writes through this proxy
+ * invalidate the entries that they affect; other writes become visible when an entry expires after
+ * one minute.
  *
- * <p>Calls with a token go past it, since not everybody may read everything.
- *
- * <p>Any thread.
+ * <p>Requests with an auth token bypass the cache, because users have different read permissions.
+ * Thread-safe.
  */
 public final class RangeCache {
     private static final int MAX_ENTRIES = 2048;
@@ -43,10 +44,10 @@ public final class RangeCache {
     private final Counter hits;
     private final Counter misses;
 
-    // Guarded by this: answers by what was asked for, the one that was not used for longest first.
+    // Guarded by this. Keyed by request, least recently used first.
     private final Map<RangeRequest, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Questions about one key, by the key; a put need not look at any others. */
+    /** Index of the single-key requests by key, so that a put need not scan them all. */
     private final Map<ByteString, Set<RangeRequest>> singleKeyRequests = new HashMap<>();
 
     private final Set<RangeRequest> rangeRequests = new HashSet<>();
@@ -55,7 +56,7 @@ public final class RangeCache {
 
     private record Entry(byte[] message, long readNanos) {}
 
-    /** A read on its way: what is written meanwhile may be missing in its answer. */
+    /** A read in flight. A concurrent write to its range makes the response unfit for caching. */
     private static final class PendingRead {
         private final KeyRange range;
         private boolean stale;
@@ -69,14 +70,15 @@ public final class RangeCache {
         this.nanoClock = nanoClock;
         this.hits =
                 metrics.counter(
-                        "etcd_grpc_proxy_cache_hits_total", "Reads answered from the cache.");
+                        "etcd_grpc_proxy_cache_hits_total",
+                        "Number of serializable reads served from the cache.");
         this.misses =
                 metrics.counter(
                         "etcd_grpc_proxy_cache_misses_total",
-                        "Reads that the cache could have answered, and could not.");
+                        "Number of serializable reads not found in the cache.");
         metrics.gauge(
                 "etcd_grpc_proxy_cache_keys_total",
-                "Answers in the cache.",
+                "Number of responses in the cache.",
                 () -> {
                     synchronized (this) {
                         return entries.size();
@@ -86,7 +88,7 @@ public final class RangeCache {
 
     // ---- reads
 
-    /** Range, with what members answer remembered. */
+    /** Decorates the Range RPC with the cache. */
     public UnaryCall cacheReads(UnaryCall next) {
         return (message, caller) -> {
             if (!caller.token().isEmpty()) {
@@ -121,7 +123,7 @@ public final class RangeCache {
         }
     }
 
-    /** The answer, or null when there is none that can be used. */
+    /** Returns the cached response, or null if it is absent or expired. */
     private synchronized byte[] find(RangeRequest cacheKey) {
         Entry entry = entries.get(cacheKey);
         if (entry == null) {
@@ -135,7 +137,7 @@ public final class RangeCache {
     }
 
     private synchronized void completeRead(
-            PendingRead read, RangeRequest cacheKey, byte[] response) {
+            PendingRead read, RangeRequest cacheKey, byte @Nullable [] response) {
         pendingReads.remove(read);
         if (response == null || read.stale || response.length > MAX_RESPONSE_BYTES) {
             return;
@@ -220,12 +222,15 @@ public final class RangeCache {
         }
     }
 
-    /** Calls that change more keys than they name, such as the end of a lease. */
+    /** Decorates an RPC that may change keys that it does not name, such as a lease revocation. */
     public UnaryCall invalidateAll(UnaryCall next) {
         return invalidating(next, message -> List.of(KeyRange.ALL));
     }
 
-    /** Also of a write that failed it is not known that it was not done. */
+    /**
+     * Decorates a write. It invalidates entries even on failure, because the write may still have
+     * been applied.
+     */
     private UnaryCall invalidating(UnaryCall next, Function<byte[], List<KeyRange>> writtenRanges) {
         return (message, caller) -> {
             try {

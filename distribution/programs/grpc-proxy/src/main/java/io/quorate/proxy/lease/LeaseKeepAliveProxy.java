@@ -15,6 +15,8 @@ import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.ReconnectingStream;
 import io.quorate.proxy.upstream.Upstream;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,14 +28,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Keeps the leases of all clients alive over one stream for each user (GP-06). Every beat of a
- * client goes to a member and back, so that a client is never told of a life that its lease has
- * not.
+ * Multiplexes the lease keep-alives of all clients onto one upstream stream per user. Every renewal
+ * makes a round trip to a member, so a client never sees a TTL that its lease does not have.
  *
- * <p>This object's monitor guards all calls and streams.
+ * <p>This object's monitor guards all client and upstream streams.
  */
 public final class LeaseKeepAliveProxy implements AutoCloseable {
-    /** Beats of one call that may be on their way. */
+    /** Maximum number of renewals in flight per client stream. */
     private static final int MAX_IN_FLIGHT_RENEWALS = 64;
 
     private final Upstream upstream;
@@ -55,7 +56,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         return task -> threads.newThread(task).start();
     }
 
-    /** Ends all calls; clients go elsewhere. */
+    /** Closes all client streams with {@code UNAVAILABLE}, so that clients fail over. */
     @Override
     public synchronized void close() {
         Status stopping = Status.UNAVAILABLE.withDescription("the proxy is stopping");
@@ -66,10 +67,10 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         streams.clear();
     }
 
-    /** What a client sent, and has to be answered. */
+    /** A keep-alive request that awaits its response. */
     private record Renewal(ClientStream call, LeaseKeepAliveRequest request) {}
 
-    /** The stream of one user to the cluster. Members answer in the order of the beats. */
+    /** The upstream stream of one user. Members respond in request order. */
     private final class UpstreamStream
             implements ReconnectingStream.Handler<LeaseKeepAliveResponse> {
         private final CallerMetadata caller;
@@ -121,7 +122,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
 
         @Override
         public void onDisconnected() {
-            // What is not answered is sent again when there is a connection.
+            // Pending renewals are resent after reconnecting.
         }
 
         @Override
@@ -132,20 +133,20 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         }
     }
 
-    /** A client's stream. */
+    /** The keep-alive stream of one client. */
     private final class ClientStream extends ServerCall.Listener<LeaseKeepAliveRequest> {
         private final ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
         private final UpstreamStream upstreamStream;
         private final ConcurrentLinkedQueue<LeaseKeepAliveResponse> responses =
                 new ConcurrentLinkedQueue<>();
         private final CoalescingTask sendTask = new CoalescingTask(executor(), this::send);
-        private volatile Status closeStatus;
+        private volatile @Nullable Status closeStatus;
 
-        // Guarded by LeaseCalls.
+        // Guarded by the enclosing instance.
         private int pending;
         private boolean halfClosed;
 
-        // Touched by send() only.
+        // Accessed only by send().
         private boolean headersSent;
         private boolean closed;
 
@@ -205,7 +206,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
             closeIfDone();
         }
 
-        /** The first reason counts. What was answered before is still told. */
+        /** Closes the stream after the queued responses are sent. The first status wins. */
         void closeWith(Status status) {
             if (closeStatus == null) {
                 closeStatus = status;
@@ -217,7 +218,8 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
             if (closed) {
                 return;
             }
-            // Read first: whatever was answered before the end is in the queue then.
+            // Read the status first, so that all responses that precede it are already in the
+            // queue.
             Status status = closeStatus;
             SendBatch.run(this::sendResponses);
             if (status != null) {

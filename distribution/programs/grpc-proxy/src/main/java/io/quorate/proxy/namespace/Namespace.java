@@ -46,8 +46,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * The keys that clients of this proxy have to themselves (GP-08): at the members a prefix stands
- * before each of them. Leases, users and compactions are everybody's.
+ * Confines the proxy's clients to a key prefix, which is added to the keys in requests and stripped
+ * from the keys in responses. Leases, users and compactions are not namespaced.
  */
 public final class Namespace {
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
@@ -56,7 +56,9 @@ public final class Namespace {
     private final Map<String, MessageTranslation> translations;
 
     /**
-     * @param prefix may be empty: then clients see all keys
+     * Creates a namespace.
+     *
+     * @param prefix the key prefix; if empty, clients see all keys
      */
     public Namespace(ByteString prefix) {
         this.prefix = prefix;
@@ -178,7 +180,7 @@ public final class Namespace {
         return Map.entry(method.getFullMethodName(), translation);
     }
 
-    /** How the messages of a method are translated. */
+    /** Returns the translation for the messages of a method. */
     public MessageTranslation translationFor(MethodDescriptor<?, ?> method) {
         return translations.getOrDefault(method.getFullMethodName(), MessageTranslation.NONE);
     }
@@ -189,12 +191,12 @@ public final class Namespace {
         return prefix.concat(key);
     }
 
-    /** An empty key is a mistake, which the member is to find. */
+    /** Leaves an empty key empty, so that the member rejects it. */
     private ByteString prefixKey(ByteString key) {
         return key.isEmpty() ? key : addPrefix(key);
     }
 
-    /** A range to the end of all keys ends with the namespace. */
+    /** Maps an unbounded range end to the end of the namespace. */
     private ByteString prefixRangeEnd(ByteString end) {
         if (end.isEmpty()) {
             return end;
@@ -214,7 +216,7 @@ public final class Namespace {
         return pairs.stream().map(this::stripPrefix).toList();
     }
 
-    // ---- requests and answers
+    // ---- requests and responses
 
     private RangeRequest rangeRequest(RangeRequest range) {
         return range.toBuilder()
@@ -313,7 +315,7 @@ public final class Namespace {
         return stripped.build();
     }
 
-    /** Keys of others on the same lease are none of the client's business. */
+    /** Hides the lease's keys outside the namespace. */
     private LeaseTimeToLiveResponse timeToLiveResponse(LeaseTimeToLiveResponse lease) {
         return lease.toBuilder()
                 .clearKeys()
@@ -342,7 +344,7 @@ public final class Namespace {
 
     // ---- watches
 
-    /** What a member is to watch. An empty key stands for the smallest one. */
+    /** Translates a watch request. An empty key stands for the smallest key. */
     public WatchCreateRequest watchRequest(WatchCreateRequest request) {
         if (prefix.isEmpty()) {
             return request;
@@ -354,7 +356,7 @@ public final class Namespace {
                 .build();
     }
 
-    /** A member's answer on a watch stream, on the wire. */
+    /** Translates a serialized watch response. */
     public byte[] watchResponse(byte[] message) {
         if (prefix.isEmpty()) {
             return message;

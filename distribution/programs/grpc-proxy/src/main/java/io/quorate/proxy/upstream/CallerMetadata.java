@@ -4,14 +4,14 @@ import io.grpc.Metadata;
 import io.quorate.api.proto.EtcdRelease;
 
 /**
- * What a client's call brings along that members have to know (GP-12).
+ * The metadata of a client's RPC that is forwarded to members.
  *
- * @param token of the user who calls; empty for nobody
- * @param leaderRequired whether a member that knows no leader shall refuse the call
- * @param apiVersion what the client says it speaks; may be empty
+ * @param token the auth token, or empty for an anonymous client
+ * @param leaderRequired whether a member without a leader must reject the RPC
+ * @param apiVersion the client's API version; may be empty
  */
 public record CallerMetadata(String token, boolean leaderRequired, String apiVersion) {
-    /** The proxy itself, for what it asks on its own account. */
+    /** Metadata for the proxy's own requests. */
     public static final CallerMetadata PROXY = new CallerMetadata("", false, EtcdRelease.VERSION);
 
     private static final Metadata.Key<String> TOKEN = key("token");
@@ -36,12 +36,15 @@ public record CallerMetadata(String token, boolean leaderRequired, String apiVer
         return value == null ? "" : value;
     }
 
-    /** The same for a stream that this client shares with others. */
+    /**
+     * Returns a copy with the proxy's API version, so that clients of different versions can share
+     * a stream.
+     */
     public CallerMetadata forSharedStream() {
         return new CallerMetadata(token, leaderRequired, PROXY.apiVersion);
     }
 
-    /** For the call to a member. */
+    /** Returns the headers for the upstream RPC. */
     public Metadata toMetadata() {
         Metadata metadata = new Metadata();
         put(metadata, TOKEN, token);
@@ -56,9 +59,10 @@ public record CallerMetadata(String token, boolean leaderRequired, String apiVer
         }
     }
 
-    /** Without the token, which is a secret. */
+    /** Returns a description without the token, which is a secret. */
     @Override
     public String toString() {
-        return (token.isEmpty() ? "anybody" : "a user") + (leaderRequired ? " with a leader" : "");
+        return (token.isEmpty() ? "anonymous" : "authenticated")
+                + (leaderRequired ? ", leader required" : "");
     }
 }

@@ -9,10 +9,10 @@ import io.grpc.Status;
 import java.util.function.UnaryOperator;
 
 /**
- * What becomes of the messages of a method on their way, as bytes on the wire.
+ * Rewrites the serialized messages of a method.
  *
- * @param request from a client to a member
- * @param response from a member to a client
+ * @param request rewrites a client's request for the member
+ * @param response rewrites a member's response for the client
  */
 public record MessageTranslation(UnaryOperator<byte[]> request, UnaryOperator<byte[]> response) {
     public static final MessageTranslation NONE =
@@ -33,22 +33,23 @@ public record MessageTranslation(UnaryOperator<byte[]> request, UnaryOperator<by
     }
 
     /**
-     * Reads a message.
+     * Parses a message.
      *
-     * @throws io.grpc.StatusRuntimeException as gRPC servers refuse one that is malformed
+     * @throws io.grpc.StatusRuntimeException with {@code INTERNAL} if it is malformed, as gRPC
+     *     servers do
      */
     public static <M> M parse(Parser<M> parser, byte[] bytes) {
         try {
             return parser.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
             throw Status.INTERNAL
-                    .withDescription("the message cannot be read: " + e.getMessage())
+                    .withDescription("cannot parse message: " + e.getMessage())
                     .withCause(e)
                     .asRuntimeException();
         }
     }
 
-    /** The same call with translated messages. */
+    /** Returns a call that translates the request and the response. */
     public UnaryCall decorate(UnaryCall call) {
         return this == NONE
                 ? call

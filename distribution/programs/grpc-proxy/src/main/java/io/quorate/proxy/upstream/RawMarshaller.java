@@ -8,11 +8,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Messages as the bytes they are on the wire: what is only passed on need not be understood. */
+/** Passes gRPC messages as serialized bytes, so that forwarding does not parse them. */
 public enum RawMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     INSTANCE;
 
-    /** The same method for callers and handlers that deal in bytes. */
+    /** Returns the method with byte arrays as its request and response types. */
     public static MethodDescriptor<byte[], byte[]> forMethod(MethodDescriptor<?, ?> method) {
         return method.toBuilder(INSTANCE, INSTANCE).build();
     }
@@ -31,7 +31,7 @@ public enum RawMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         }
     }
 
-    /** Says its length, so that it is copied once, straight into the frame. */
+    /** Exposes its length, so that the message is copied only once, directly into the frame. */
     private static final class KnownLengthStream extends ByteArrayInputStream
             implements KnownLength {
         KnownLengthStream(byte[] bytes) {

@@ -11,6 +11,8 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 
+import org.jspecify.annotations.Nullable;
+
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -18,57 +20,57 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A stream to the cluster that outlives its connections: when one is lost, another is made to the
- * next member, as long as there is a need.
+ * A bidirectional stream to the cluster that reconnects to the next member for as long as its
+ * handler needs it.
  *
- * <p>Fields are guarded by the owner's monitor, with which held all methods are called but {@link
- * #sendTask}. That connects and sends, one thread at a time, and may wait.
+ * <p>State is guarded by the handler's monitor, which must be held for all methods except {@link
+ * #sendTask}. That method connects and sends, runs on one thread at a time, and may block.
  *
- * @param <A> what answers are read as
+ * @param <A> the parsed response type
  */
 public final class ReconnectingStream<A> {
-    /** Whom the stream serves. All but {@link #parse} is called with the owner's monitor held. */
+    /** Callbacks of the stream. All except {@link #parse} are invoked with the monitor held. */
     public interface Handler<A> {
-        /** Whether there is a reason to be connected. */
+        /** Returns whether the stream should be connected. */
         boolean needsStream();
 
-        /** A connection begins: now is the time to send what the member has to know. */
+        /** Called for each new connection, so that the handler can send or resend its requests. */
         void onConnected();
 
         /**
-         * Reads an answer; called without the monitor.
+         * Parses a response. Called without the monitor.
          *
-         * @throws InvalidProtocolBufferException for one that is malformed, which ends the
+         * @throws InvalidProtocolBufferException if the response is malformed, which closes the
          *     connection
          */
         A parse(byte[] message) throws InvalidProtocolBufferException;
 
-        /** Answers come in order. */
+        /** Called for each response, in order. */
         void onResponse(A response);
 
-        /** Whether the next answer waits for {@link ReconnectingStream#resume}. */
+        /** Returns whether to stop receiving until {@link ReconnectingStream#resume} is called. */
         default boolean shouldPause() {
             return false;
         }
 
-        /** The connection has ended. What it did not answer is to be sent again. */
+        /** Called when the connection is lost. Requests without a response must be resent. */
         void onDisconnected();
 
-        /** No member serves this caller, and another attempt would not change that. */
+        /**
+         * Called when the cluster rejects this caller with an error that retrying would not fix.
+         */
         void onRejected(Status status);
     }
 
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
     private static final String NO_LEADER = "etcdserver: no leader";
 
-    /**
-     * Between two attempts to connect, from the second on; doubled each time up to the greatest.
-     */
+    /** Reconnect delay after the second consecutive failure; it doubles up to the maximum. */
     private static final long INITIAL_BACKOFF_MILLIS = 25;
 
     private static final long MAX_BACKOFF_MILLIS = 1000;
 
-    /** How long no member may know a leader before clients that insist on one are told. */
+    /** How long the cluster may be without a leader before streams that require one fail. */
     private static final long MAX_LEADERLESS_NANOS = Duration.ofSeconds(3).toNanos();
 
     private final Upstream upstream;
@@ -80,18 +82,18 @@ public final class ReconnectingStream<A> {
     private final CoalescingTask sendTask;
 
     private final ArrayDeque<MessageLite> requests = new ArrayDeque<>();
-    private Connection connection;
+    private @Nullable Connection connection;
     private boolean paused;
     private boolean closed;
     private int failures;
     private long leaderlessSince;
 
     /**
-     * Connects with the first {@link #connectIfNeeded}.
+     * Creates a stream that connects on the first {@link #connectIfNeeded}.
      *
-     * @param monitor the owner's
-     * @param prefetch answers that may come before the one at hand is worked on; at least 1
-     * @param executor runs tasks that may wait, not in the caller's thread
+     * @param monitor the lock that guards this stream and its handler
+     * @param prefetch the number of responses to request in advance; at least 1
+     * @param executor runs blocking tasks, never on the calling thread
      */
     public ReconnectingStream(
             Upstream upstream,
@@ -114,13 +116,14 @@ public final class ReconnectingStream<A> {
         return connection != null;
     }
 
-    /** There is, or may be, a need: connects unless that is done. */
+    /** Connects asynchronously if the handler needs the stream and it is not connected. */
     public void connectIfNeeded() {
         sendTask.schedule();
     }
 
     /**
-     * Sends on the connection that there is; without one, {@link Handler#onConnected} will follow.
+     * Queues a request on the current connection. Without one, the request is dropped and must be
+     * resent from {@link Handler#onConnected}.
      */
     public void send(MessageLite request) {
         if (connection != null) {
@@ -129,7 +132,7 @@ public final class ReconnectingStream<A> {
         }
     }
 
-    /** Takes the next answer, if it was held back. */
+    /** Resumes receiving if the stream is paused. */
     public void resume() {
         if (paused && connection != null) {
             paused = false;
@@ -137,7 +140,7 @@ public final class ReconnectingStream<A> {
         }
     }
 
-    /** Ends it for good. */
+    /** Closes the stream permanently. */
     public void close() {
         closed = true;
         sendTask.schedule();
@@ -160,7 +163,7 @@ public final class ReconnectingStream<A> {
             }
             if (!needed) {
                 if (current != null) {
-                    current.call.cancel("nobody needs it any more", null);
+                    current.call.cancel("the stream is no longer needed", null);
                 }
                 return;
             }
@@ -193,7 +196,7 @@ public final class ReconnectingStream<A> {
                 onFailure(e.getStatus());
             }
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this thread", e);
+            throw new AssertionError("this thread is never interrupted", e);
         }
     }
 
@@ -203,13 +206,13 @@ public final class ReconnectingStream<A> {
         return ThreadLocalRandom.current().nextLong(ceiling / 2, ceiling + 1);
     }
 
-    /** An attempt to connect failed, or a connection ended. */
+    /** Handles a failed connection attempt or a closed connection. */
     private void onFailure(Status status) {
         failures++;
         if (failures == 1) {
             LOG.log(
                     Level.INFO,
-                    "lost a stream to a member; going on at another one",
+                    "lost stream to member; reconnecting to another member",
                     LogFields.of("method", method.getFullMethodName(), "error", status.toString()));
         }
         if (isPermanent(status)) {
@@ -244,7 +247,7 @@ public final class ReconnectingStream<A> {
         };
     }
 
-    /** One connection: what comes of it after it was given up does not count. */
+    /** One upstream call. Its callbacks are ignored once it has been replaced. */
     private final class Connection extends ClientCall.Listener<byte[]> {
         private final ClientCall<byte[], byte[]> call;
 
@@ -258,7 +261,7 @@ public final class ReconnectingStream<A> {
             try {
                 response = handler.parse(message);
             } catch (InvalidProtocolBufferException e) {
-                call.cancel("the member's answer cannot be read", e);
+                call.cancel("cannot parse the member's response", e);
                 return;
             }
             synchronized (monitor) {

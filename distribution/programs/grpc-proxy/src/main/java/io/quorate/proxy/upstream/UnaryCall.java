@@ -1,13 +1,13 @@
 package io.quorate.proxy.upstream;
 
-/** How a request becomes an answer, as bytes on the wire. */
+/** A blocking unary RPC on serialized messages. */
 @FunctionalInterface
 public interface UnaryCall {
     /**
-     * Waits for the answer, within the deadline of the current {@link io.grpc.Context} and until it
-     * is cancelled.
+     * Returns the response. Honours the deadline and cancellation of the current {@link
+     * io.grpc.Context}.
      *
-     * @throws io.grpc.StatusRuntimeException what the client is told instead
+     * @throws io.grpc.StatusRuntimeException with the status to return to the client
      */
     byte[] invoke(byte[] request, CallerMetadata caller);
 }

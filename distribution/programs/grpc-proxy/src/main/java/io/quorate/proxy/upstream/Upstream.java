@@ -30,11 +30,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The cluster behind the proxy. Calls go round its members; one that changes something is made
- * again only when no member has begun it. Any thread; each waits for its own call.
+ * The client for the cluster behind the proxy. RPCs are balanced round-robin; a non-idempotent RPC
+ * is retried only if no member has received it. Thread-safe; unary calls block.
  */
 public final class Upstream implements AutoCloseable {
-    /** Calls that change nothing, or the same when made twice. */
+    /** Methods that are read-only or otherwise safe to retry. */
     private static final Set<String> IDEMPOTENT_METHODS =
             Stream.of(
                             KVGrpc.getRangeMethod(),
@@ -56,7 +56,7 @@ public final class Upstream implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
 
-    /** A read that any member can answer by asking the others. */
+    /** A linearizable read, which succeeds only if the cluster has a quorum. */
     private static final RangeRequest HEALTH_PROBE =
             RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("health"))
@@ -69,7 +69,9 @@ public final class Upstream implements AutoCloseable {
     private final Optional<Thread> syncThread;
 
     /**
-     * @param syncInterval how often to ask the members for the members (GP-02); zero for never
+     * Creates the client.
+     *
+     * @param syncInterval how often to refresh the endpoints from the member list; zero to disable
      */
     public Upstream(ClientConfig config, Duration syncInterval) {
         this.client = Client.connect(config);
@@ -82,7 +84,7 @@ public final class Upstream implements AutoCloseable {
                         : Optional.empty();
     }
 
-    /** For what the proxy asks on its own account. */
+    /** Returns the underlying client, for the proxy's own requests. */
     public Client client() {
         return client;
     }
@@ -97,13 +99,16 @@ public final class Upstream implements AutoCloseable {
             } catch (StatusRuntimeException e) {
                 LOG.log(
                         Level.WARNING,
-                        "the members did not say where they are; asking again later",
+                        "failed to sync endpoints from the member list; will retry",
                         LogFields.of("error", e.getStatus().getDescription()));
             }
         }
     }
 
-    /** Why the cluster does not answer a read within a second; empty when it does. */
+    /**
+     * Returns an empty string if the cluster serves a linearizable read within one second, and the
+     * error otherwise.
+     */
     public String checkHealth() {
         try {
             Client.await(
@@ -116,7 +121,8 @@ public final class Upstream implements AutoCloseable {
             return "";
         } catch (StatusRuntimeException e) {
             String description = String.valueOf(e.getStatus().getDescription());
-            // The proxy is no user. To tell it so, a member had to agree with the others.
+            // The proxy has no credentials, but an auth error also proves that the cluster has a
+            // quorum.
             boolean authError =
                     description.equals("etcdserver: user name is empty")
                             || description.equals("etcdserver: permission denied");
@@ -124,7 +130,7 @@ public final class Upstream implements AutoCloseable {
         }
     }
 
-    /** A method of the cluster's, asked with the caller's metadata. */
+    /** Returns a call that forwards a unary method with the caller's metadata. */
     public UnaryCall unaryCall(MethodDescriptor<?, ?> method) {
         MethodDescriptor<byte[], byte[]> raw = RawMarshaller.forMethod(method);
         RetryPolicy retry =
@@ -135,9 +141,9 @@ public final class Upstream implements AutoCloseable {
     }
 
     /**
-     * Makes a unary call within the deadline of the current context and until that is cancelled.
+     * Makes a unary call with the deadline and cancellation of the current context.
      *
-     * @throws io.grpc.StatusRuntimeException with the member's code, text and trailers
+     * @throws io.grpc.StatusRuntimeException with the member's status and trailers
      */
     <Q, S> S call(
             MethodDescriptor<Q, S> method, Q request, RetryPolicy retry, CallerMetadata caller) {
@@ -155,9 +161,10 @@ public final class Upstream implements AutoCloseable {
     }
 
     /**
-     * A stream to the next member, yet to be started, with the deadline of the current context.
+     * Returns an unstarted streaming call to the next member, with the deadline of the current
+     * context.
      *
-     * @throws io.grpc.StatusRuntimeException when no member can be reached
+     * @throws io.grpc.StatusRuntimeException if no member is reachable
      */
     public <Q, S> ClientCall<Q, S> open(MethodDescriptor<Q, S> method) {
         var deadline = Context.current().getDeadline();

@@ -1,24 +1,26 @@
 package io.quorate.proxy.watch;
 
-/** A watch of a client. Its fields are guarded by {@link WatchCoalescer}. */
+import org.jspecify.annotations.Nullable;
+
+/** One watch of a client. Guarded by {@link WatchCoalescer}. */
 final class ClientWatch {
     final ClientWatchStream stream;
     final CoalescingKey key;
 
-    /** Whether the client wants to hear from time to time how far a quiet watch is (WA-24). */
+    /** Whether the client requested periodic progress notifications. */
     final boolean progressNotify;
 
-    /** Within its call; chosen by the client, or when the watch is created. */
+    /** The ID within the client's stream, chosen by the client or assigned on creation. */
     long id;
 
     /**
-     * Events before this revision are not for it: it has seen them, or never wanted them. What it
-     * sees after joining a feed moves the feed's {@link UpstreamWatch#nextRevision} alone.
+     * Events before this revision were already sent or precede the start revision. While the watch
+     * is attached, only {@link UpstreamWatch#nextRevision} advances.
      */
     long nextRevision;
 
-    /** Where its events come from; null while it waits for its client to read. */
-    UpstreamWatch upstream;
+    /** The upstream watch that supplies the events, or null while the client is lagging. */
+    @Nullable UpstreamWatch upstream;
 
     ClientWatch(ClientWatchStream stream, CoalescingKey key, boolean progressNotify, long id) {
         this.stream = stream;
@@ -27,7 +29,7 @@ final class ClientWatch {
         this.id = id;
     }
 
-    /** The first revision of which it may not have seen everything. */
+    /** Returns the first revision whose events may not all have been sent. */
     long resumeRevision() {
         return upstream == null ? nextRevision : Math.max(nextRevision, upstream.nextRevision);
     }

@@ -10,28 +10,29 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * A watch call of a client: requests in, answers out of a queue. Requests are worked on one after
- * the other, so that creations are answered in their order, which clients rely on.
+ * The watch stream of one client. Requests are processed one at a time, so that creations are
+ * acknowledged in request order, which clients rely on. Responses are queued.
  *
- * <p>The fields without a modifier are guarded by {@link WatchCoalescer}, which also calls all
- * methods that are not callbacks; what it has to say is queued. {@link #send} alone talks to the
- * client, one thread at a time.
+ * <p>The watch state is guarded by {@link WatchCoalescer}, which calls all methods except the gRPC
+ * callbacks. Only the send task writes to the client, on one thread at a time.
  */
 final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     final CallerMetadata caller;
     final Map<Long, ClientWatch> watchers = new HashMap<>();
 
-    /** Watches that wait until the client has read what it has been told. */
+    /** Watches that are suspended until the client has drained its queue. */
     final Set<ClientWatch> laggingWatchers = new HashSet<>();
 
-    /** The watch whose creation is not answered yet; null for none. */
-    ClientWatch pendingCreate;
+    /** The watch whose creation is not acknowledged yet, or null. */
+    @Nullable ClientWatch pendingCreate;
 
     private long nextId;
     private long lastProgressRevision;
@@ -43,10 +44,10 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     private volatile boolean readyForRequest;
     private volatile boolean catchUpNeeded;
 
-    /** Why the proxy ends the call; null while it goes on. */
-    private volatile Status closeStatus;
+    /** The status with which to close the stream, or null while it is open. */
+    private volatile @Nullable Status closeStatus;
 
-    // Touched by send() only.
+    // Accessed only by send().
     private boolean headersSent;
     private boolean closed;
 
@@ -61,7 +62,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         call.request(1);
     }
 
-    // ---- the client
+    // ---- gRPC callbacks
 
     @Override
     public void onMessage(WatchRequest request) {
@@ -75,7 +76,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
                 coalescer.requestProgress(this);
                 requestNext();
             }
-            // As a member: a request of a kind that this release does not know is passed over.
+            // Like a member, ignore unknown request types.
             case REQUESTUNION_NOT_SET -> requestNext();
         }
     }
@@ -95,9 +96,9 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         coalescer.close(this);
     }
 
-    // ---- what Watches has to say
+    // ---- called by the coalescer
 
-    /** The watch that was to be created is there. */
+    /** Acknowledges the pending creation, and assigns a watch ID unless the client chose one. */
     void onCreated(ResponseHeader header) {
         ClientWatch watcher = pendingCreate;
         pendingCreate = null;
@@ -117,14 +118,17 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         requestNext();
     }
 
-    /** The watch that was to be created is not; the answer says why. */
+    /** Rejects the pending creation with the given response. */
     void onCreateRejected(WatchResponse response) {
         pendingCreate = null;
         send(response);
         requestNext();
     }
 
-    /** All watches have seen everything up to the header's revision. Never told backwards. */
+    /**
+     * Notifies the client that all its watches have reached the header's revision, unless a later
+     * revision was already reported.
+     */
     void sendProgress(ResponseHeader header) {
         if (header.getRevision() >= lastProgressRevision) {
             lastProgressRevision = header.getRevision();
@@ -140,13 +144,19 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         return queue.hasCapacity();
     }
 
-    /** Keeps a watch until the client has read; then {@link WatchCoalescer#catchUp} is called. */
+    /**
+     * Suspends a watch until the client has drained its queue, at which point {@link
+     * WatchCoalescer#catchUp} is called.
+     */
     void markLagging(ClientWatch watcher) {
         laggingWatchers.add(watcher);
         scheduleCatchUp();
     }
 
-    /** Whether the client has to read first; then {@link WatchCoalescer#catchUp} is called. */
+    /**
+     * Returns whether the queue is full. If so, {@link WatchCoalescer#catchUp} is called once the
+     * client has drained it.
+     */
     boolean checkBackpressure() {
         if (hasCapacity()) {
             return false;
@@ -169,7 +179,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         sendTask.schedule();
     }
 
-    /** Ends the call, whatever waits. The first reason counts. */
+    /** Closes the stream and discards queued responses. The first status wins. */
     void close(Status status) {
         if (closeStatus == null) {
             closeStatus = status;

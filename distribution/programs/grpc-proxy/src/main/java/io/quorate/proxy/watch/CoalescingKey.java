@@ -4,10 +4,10 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.proxy.upstream.CallerMetadata;
 
 /**
- * What watches must have in common to share one at a member: keys, filters, previous values and
- * fragments, and whether they insist on a leader.
+ * What client watches must have in common to share an upstream watch: the key range, filters,
+ * {@code prev_kv}, fragmentation and the leader requirement.
  *
- * @param template without what each watch has for itself
+ * @param template the create request without its per-watch fields
  */
 record CoalescingKey(WatchCreateRequest template, boolean leaderRequired) {
     static CoalescingKey of(WatchCreateRequest request, CallerMetadata caller) {
@@ -21,9 +21,10 @@ record CoalescingKey(WatchCreateRequest template, boolean leaderRequired) {
     }
 
     /**
-     * For a member. Progress is asked for on behalf of all watches, those that come later too.
+     * Returns the upstream create request. It always enables progress notifications, because a
+     * watch that joins later may want them.
      *
-     * @param startRevision first revision wanted; 0 for the one after the current
+     * @param startRevision the first revision to watch, or 0 for the one after the current revision
      */
     WatchCreateRequest toRequest(long startRevision) {
         return template.toBuilder().setStartRevision(startRevision).setProgressNotify(true).build();

@@ -8,14 +8,14 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The events of a member's answer as they stand on the wire, each with its tag and length, in order
- * of their revisions. They are read once, for the first and the last revision, and are the same
- * bytes for every watch that sees them. Immutable.
+ * The serialized events of a watch response in revision order, each with its tag and length. They
+ * are scanned once for their revisions, and the same bytes are then sent to every watcher.
+ * Immutable.
  */
 public final class EncodedEvents {
     static final EncodedEvents NONE = new EncodedEvents(new byte[0], 0, 0);
 
-    /** Field 11 of {@code WatchResponse}. */
+    /** Tag of {@code WatchResponse.events}, field 11. */
     static final int TAG = 11 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     private static final int EVENT_KV = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -32,8 +32,10 @@ public final class EncodedEvents {
     }
 
     /**
-     * @param bytes one event after the other, at least one
-     * @throws IOException if any event has no readable revision
+     * Wraps serialized events.
+     *
+     * @param bytes one or more concatenated events
+     * @throws IOException if an event has no readable revision
      */
     static EncodedEvents of(byte[] bytes) throws IOException {
         long firstRevision = revisionAt(bytes, 0);
@@ -50,22 +52,25 @@ public final class EncodedEvents {
         return bytes.length == 0;
     }
 
-    /** The revision of the first event. */
+    /** Returns the revision of the first event. */
     long firstRevision() {
         return firstRevision;
     }
 
-    /** The revision of the last event. */
+    /** Returns the revision of the last event. */
     long lastRevision() {
         return lastRevision;
     }
 
-    /** The bytes; not to be changed. */
+    /** Returns the backing array, which must not be modified. */
     byte[] bytes() {
         return bytes;
     }
 
-    /** Those events whose revision is not before this one; mostly all, and then no copy. */
+    /**
+     * Returns the events at or after a revision. Usually that is all of them, and nothing is
+     * copied.
+     */
     EncodedEvents startingAt(long revision) {
         if (firstRevision >= revision) {
             return this;
@@ -83,7 +88,7 @@ public final class EncodedEvents {
             return new EncodedEvents(
                     Arrays.copyOfRange(bytes, offset, bytes.length), eventRevision, lastRevision);
         } catch (IOException e) {
-            throw new AssertionError("all events were read before", e);
+            throw new AssertionError("the events were validated on construction", e);
         }
     }
 
@@ -111,7 +116,7 @@ public final class EncodedEvents {
     private static void seek(CodedInputStream in, int targetTag) throws IOException {
         for (int tag = in.readTag(); tag != targetTag; tag = in.readTag()) {
             if (tag == 0) {
-                throw new InvalidProtocolBufferException("an event without a revision");
+                throw new InvalidProtocolBufferException("event has no mod revision");
             }
             in.skipField(tag);
         }

@@ -11,26 +11,26 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * An answer on its way to a client: a few bytes of its own, and events that it shares with all
- * clients that see them.
+ * A serialized watch response for a client: a small per-client envelope, followed by event bytes
+ * that are shared by all clients.
  */
 public record SerializedWatchResponse(byte[] envelope, EncodedEvents events) {
     private static final int WATCH_ID_FIELD = 2;
     private static final int FRAGMENT_FIELD = 7;
 
-    /** What the queue of a client counts for an answer, beside its events. */
+    /** Estimated memory use of a queued response, excluding its events. */
     private static final int OVERHEAD_BYTES = 64;
 
-    /** An answer without events. */
+    /** Serializes a response without events. */
     static SerializedWatchResponse of(WatchResponse message) {
         return new SerializedWatchResponse(message.toByteArray(), EncodedEvents.NONE);
     }
 
     /**
-     * Events for a watch.
+     * Creates a response with events.
      *
-     * @param header the answer's first field, as it stands on the wire
-     * @param fragment whether other events of the same answer follow (WA-21)
+     * @param header the serialized header field, including its tag
+     * @param fragment whether more fragments of the same response follow
      */
     static SerializedWatchResponse of(
             byte[] header, long watchId, boolean fragment, EncodedEvents events) {
@@ -53,17 +53,17 @@ public record SerializedWatchResponse(byte[] envelope, EncodedEvents events) {
             }
             out.checkNoSpaceLeft();
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array does no I/O
+            throw new UncheckedIOException(e); // unreachable: writing to an array cannot fail
         }
         return new SerializedWatchResponse(envelope, events);
     }
 
-    /** What it costs while it waits. */
+    /** Returns the size that counts toward the client's queue limit. */
     int queuedBytes() {
         return OVERHEAD_BYTES + events.bytes().length;
     }
 
-    /** Writes answers; a server has no use for reading them. */
+    /** A write-only marshaller; the server side never parses responses. */
     enum Marshaller implements MethodDescriptor.Marshaller<SerializedWatchResponse> {
         INSTANCE;
 
@@ -74,11 +74,11 @@ public record SerializedWatchResponse(byte[] envelope, EncodedEvents events) {
 
         @Override
         public SerializedWatchResponse parse(InputStream stream) {
-            throw new UnsupportedOperationException("a client reads WatchResponse");
+            throw new UnsupportedOperationException("responses are only serialized, never parsed");
         }
     }
 
-    /** Two arrays, one behind the other, copied once by their reader. */
+    /** Reads two arrays in sequence without an intermediate copy. */
     private static final class ConcatenatedStream extends InputStream implements KnownLength {
         private final byte[] head;
         private final byte[] tail;

@@ -5,30 +5,27 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * A watch at a member, and the clients' watches that it serves. Its fields are guarded by {@link
- * WatchCoalescer}.
- */
+/** A watch on a member and the client watches that it serves. Guarded by {@link WatchCoalescer}. */
 final class UpstreamWatch {
     final CoalescingKey range;
     final Set<ClientWatch> watchers = new LinkedHashSet<>();
 
-    /** The stream that it is on. */
+    /** The upstream stream that carries this watch. */
     UpstreamWatchStream stream;
 
-    /** The member's name for it; valid while it is live. */
+    /** The watch ID assigned by the member; valid while the watch is established. */
     long id;
 
-    /** Whether the member has created it, on the connection that there is now. */
+    /** Whether the member has created the watch on the current connection. */
     boolean established;
 
     /**
-     * All events before this revision have come. Before the first creation the start that the
-     * client wants, 0 for "now".
+     * All events before this revision have been received. Before the first creation, it is the
+     * client's start revision, or 0 for "now".
      */
     long nextRevision;
 
-    /** The first parts of an answer whose last one has not come yet (WA-21). */
+    /** Fragments of a response whose last fragment has not arrived yet. */
     final List<UpstreamWatchResponse> fragments = new ArrayList<>();
 
     UpstreamWatch(CoalescingKey range, long nextRevision) {
@@ -41,7 +38,7 @@ final class UpstreamWatch {
         watcher.upstream = this;
     }
 
-    /** Takes a watch out, which remembers how far it is. */
+    /** Detaches a client watch and records its resume revision. */
     void remove(ClientWatch watcher) {
         watchers.remove(watcher);
         watcher.nextRevision = watcher.resumeRevision();

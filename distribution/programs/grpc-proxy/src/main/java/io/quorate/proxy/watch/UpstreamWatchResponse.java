@@ -10,16 +10,17 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * An answer of a member on a watch stream.
+ * A partially parsed watch response from a member.
  *
- * @param envelope all but the events
- * @param events as they came
+ * @param envelope the response without its events
+ * @param events the serialized events
  */
 record UpstreamWatchResponse(WatchResponse envelope, EncodedEvents events) {
     /**
-     * Reads an answer. Events come last in it, as every protobuf library writes them.
+     * Parses a response. The events must be the last field, where every protobuf library writes
+     * them.
      *
-     * @throws InvalidProtocolBufferException for one that is malformed
+     * @throws InvalidProtocolBufferException if the response is malformed
      */
     static UpstreamWatchResponse parse(byte[] message) throws InvalidProtocolBufferException {
         try {
@@ -53,7 +54,7 @@ record UpstreamWatchResponse(WatchResponse envelope, EncodedEvents events) {
         return envelope.getHeader();
     }
 
-    /** Of the store of the member, when it answered. */
+    /** Returns the member's store revision at the time of the response. */
     long revision() {
         return envelope.getHeader().getRevision();
     }

@@ -24,11 +24,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The watch stream of one caller to the cluster, with all its feeds: what members are asked, and
- * which feed an answer is about. Members answer creations in order; everything else names the
- * watch.
+ * An upstream watch stream for one set of credentials. Sends create, cancel and progress requests,
+ * and routes responses to its {@link UpstreamWatch}s. Members acknowledge creations in request
+ * order; all other responses carry a watch ID.
  *
- * <p>Guarded by {@link WatchCoalescer}, but for {@link #parse}.
+ * <p>Guarded by {@link WatchCoalescer}, except for {@link #parse}.
  */
 final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWatchResponse> {
     private static final WatchRequest PROGRESS_REQUEST =
@@ -36,33 +36,35 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
                     .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                     .build();
 
-    /** Answers that may come ahead of the one that is worked on. */
+    /** Number of responses that may be received ahead of the one being processed. */
     private static final int PREFETCH = 16;
 
     /**
-     * How often to ask a quiet stream how far it is, in ticks. What a feed has seen must not fall
-     * behind the next compaction, or it could not be made again elsewhere.
+     * Interval of progress requests, in ticks. They keep the resume revision of an idle watch ahead
+     * of compaction, so that the watch can be recreated on another member.
      */
     private static final int PROGRESS_INTERVAL_TICKS = 5;
 
     final CallerMetadata caller;
     final Set<UpstreamWatch> upstreamWatches = new LinkedHashSet<>();
 
-    /** The one client that the stream is for, which has to keep up with it; empty for any. */
+    /**
+     * The slow client that this stream is dedicated to and paced by, or empty for a shared stream.
+     */
     private final Optional<ClientWatchStream> slowClient;
 
     private final WatchCoalescer coalescer;
     private final ReconnectingStream<UpstreamWatchResponse> stream;
 
-    /** Feeds whose creation was asked for and not answered, also such as were closed since. */
+    /** Watches whose creation is not acknowledged yet, including those that were closed since. */
     private final ArrayDeque<UpstreamWatch> pendingCreates = new ArrayDeque<>();
 
     private final Map<Long, UpstreamWatch> watchesById = new HashMap<>();
 
-    /** Answered by the progress that was asked for last. */
+    /** Client progress requests that the upstream request in flight will complete. */
     private List<ProgressRequest> inFlightProgressRequests = new ArrayList<>();
 
-    /** Too late for it: another question follows. */
+    /** Client progress requests that arrived too late for it and need another upstream request. */
     private final List<ProgressRequest> queuedProgressRequests = new ArrayList<>();
 
     private boolean progressInFlight;
@@ -88,9 +90,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
                         coalescer.executor());
     }
 
-    // ---- feeds
+    // ---- watches
 
-    /** Creates a feed at the member, from its {@link UpstreamWatch#nextRevision} on. */
+    /** Creates an upstream watch that starts at its {@link UpstreamWatch#nextRevision}. */
     void open(UpstreamWatch watch) {
         watch.stream = this;
         upstreamWatches.add(watch);
@@ -110,7 +112,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
                         .build());
     }
 
-    /** Ends a feed that nobody needs any more. */
+    /** Cancels an upstream watch that is no longer needed. */
     void close(UpstreamWatch watch) {
         upstreamWatches.remove(watch);
         if (watch.established) {
@@ -127,7 +129,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
                         .build());
     }
 
-    /** Creates a feed again, from another revision on. */
+    /** Recreates an upstream watch after its start revision has changed. */
     void reopen(UpstreamWatch watch) {
         close(watch);
         open(watch);
@@ -140,7 +142,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         requestProgress();
     }
 
-    /** Asks how far the stream is, unless that is on its way already. */
+    /** Sends a progress request unless one is already in flight. */
     void requestProgress() {
         if (!progressInFlight && stream.isConnected()) {
             progressInFlight = true;
@@ -164,7 +166,10 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         }
     }
 
-    /** Once a second. A member does not answer while it catches up: it is asked again. */
+    /**
+     * Runs once per second. Repeats a pending progress request, because a member ignores it while
+     * watches are catching up.
+     */
     void tick() {
         ticksSinceProgress++;
         boolean due = ticksSinceProgress >= PROGRESS_INTERVAL_TICKS;
@@ -174,7 +179,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         }
     }
 
-    /** Whether there was nothing to do at the last tick either. */
+    /** Marks the stream as idle, and returns whether it was already idle at the previous tick. */
     boolean markIdle() {
         boolean wasIdle = idle;
         idle = true;
@@ -185,17 +190,17 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         stream.close();
     }
 
-    /** Whether it is read only as fast as its client reads. */
+    /** Returns whether the stream is read only as fast as its client reads. */
     boolean isPaced() {
         return slowClient.isPresent();
     }
 
-    /** The client has read. */
+    /** Resumes reading after the client has drained its queue. */
     void resume() {
         stream.resume();
     }
 
-    // ---- what comes of the stream
+    // ---- upstream callbacks
 
     @Override
     public boolean needsStream() {
@@ -245,7 +250,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
             onProgress(response.header());
         } else {
             UpstreamWatch watch = watchesById.get(envelope.getWatchId());
-            // Of one that was closed there may still be something on the way.
+            // Responses for a canceled watch may still arrive.
             if (watch != null) {
                 dispatch(watch, response);
             }

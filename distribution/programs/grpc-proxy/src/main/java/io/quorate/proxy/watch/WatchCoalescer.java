@@ -28,51 +28,51 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * All watches of the proxy's clients, and the fewer ones at members that serve them (GP-04, GP-05).
+ * Serves the watches of all clients from as few upstream watches as possible.
  *
- * <p>A {@link UpstreamWatch} is a watch at a member. Every watch of a client begins with a feed of
- * its own, made with its client's token: the member looks at its rights, finds what is compacted,
- * and tells what has happened since its start. As soon as it has seen all that the shared feed of
- * its range has brought, it joins that one, and its own ends:
+ * <p>Each client watch starts with a dedicated {@link UpstreamWatch} that is created with the
+ * client's token, so the member checks permissions and compaction and replays history. Once it has
+ * caught up with the shared upstream watch for its range, it joins that one and the dedicated watch
+ * is canceled:
  *
  * <pre>
- *   create -> own feed --(has seen as much as the shared one)--> shared feed --> ended
- *               ^                                                    |
- *               +-- the client reads again --- behind &lt;-- its client does not read
+ *   create --&gt; dedicated --(caught up)--&gt; shared --&gt; canceled
+ *                  ^                        |
+ *                  |                        | client queue full
+ *                  +---(queue drained)-- lagging
  * </pre>
  *
- * A client that was behind gets a stream to a member of its own, which is read as fast as the
- * client reads, until it has caught up.
+ * A lagging client gets its own upstream stream, which is read only as fast as the client reads,
+ * until it has caught up.
  *
- * <p>Laws, for each watch of a client:
+ * <p>Invariants for each client watch:
  *
  * <ul>
- *   <li>It sees every event from its start on, once, in order, whatever happens to connections,
- *       members and other clients; or it is told that it missed some.
- *   <li>Progress that it is told of never covers an event that it has not been sent before.
- *   <li>Its rights are looked at when it is created, and again when its connection to a member was
- *       lost.
- *   <li>It costs the others nothing that its client does not read.
+ *   <li>It receives every event from its start revision exactly once and in order, regardless of
+ *       failures of connections, members or other clients, or else it is canceled.
+ *   <li>A progress notification never covers an event that has not been sent.
+ *   <li>Its permissions are checked on creation and again after the upstream connection is lost.
+ *   <li>A slow client does not delay other clients.
  * </ul>
  *
- * <p>This object's monitor guards all watches, feeds and streams. Nothing waits with it held: what
- * is to be sent goes into queues.
+ * <p>This object's monitor guards all watches and streams. Nothing blocks while it is held;
+ * outgoing messages are queued.
  */
 public final class WatchCoalescer implements AutoCloseable {
     private static final String DUPLICATE_ID =
             "mvcc: duplicate watch ID provided on the WatchStream";
 
-    /** On the wire: all watches of a stream, or none of them. */
+    /** The watch ID of a response that applies to the whole stream or to no watch. */
     static final long NO_WATCH_ID = -1;
 
     private final Upstream upstream;
     private final Namespace namespace;
     private final Map<CallerMetadata, UpstreamWatchStream> streams = new HashMap<>();
 
-    /** Those of clients that were behind. */
+    /** Dedicated upstream streams of lagging clients. */
     private final Map<ClientWatchStream, UpstreamWatchStream> catchUpStreams = new HashMap<>();
 
-    /** Which feed the watches of a range join. */
+    /** The shared upstream watch for each range. */
     private final Map<CoalescingKey, UpstreamWatch> sharedWatches = new HashMap<>();
 
     private final Set<ClientWatchStream> clientStreams = new HashSet<>();
@@ -91,12 +91,13 @@ public final class WatchCoalescer implements AutoCloseable {
         timer.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
         metrics.gauge(
                 "etcd_grpc_proxy_watchers_coalescing_total",
-                "Watches of clients beyond those that the proxy has at members.",
+                "Number of client watches minus the number of upstream watches.",
                 this::coalescedWatchCount);
         this.coalescedEvents =
                 metrics.counter(
                         "etcd_grpc_proxy_events_coalescing_total",
-                        "Events sent to clients beyond those that came from members.");
+                        "Number of watch responses sent to clients beyond those received from"
+                                + " members.");
     }
 
     public ServerMethodDefinition<WatchRequest, SerializedWatchResponse> method() {
@@ -112,7 +113,7 @@ public final class WatchCoalescer implements AutoCloseable {
                                         this, call, CallerMetadata.of(headers).forSharedStream())));
     }
 
-    /** Runs tasks on threads that may wait. */
+    /** Returns an executor for tasks that may block. */
     Executor executor() {
         return task -> threads.newThread(task).start();
     }
@@ -124,7 +125,7 @@ public final class WatchCoalescer implements AutoCloseable {
         return Math.max(0, watchers - upstreamWatches);
     }
 
-    // ---- clients
+    // ---- client requests
 
     private synchronized ClientWatchStream open(ClientWatchStream call) {
         if (closed) {
@@ -136,7 +137,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * {@link ClientWatchStream#onCreated} or {@link ClientWatchStream#onCreateRejected} follows.
+     * Starts creating a watch. Either {@link ClientWatchStream#onCreated} or {@link
+     * ClientWatchStream#onCreateRejected} is called with the result.
      */
     synchronized void create(ClientWatchStream call, WatchCreateRequest request) {
         if (!clientStreams.contains(call)) {
@@ -175,8 +177,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * Finds out how far all watches of the call are (WA-25). As from a member, there is no answer
-     * while one of them is behind: the client asks again.
+     * Handles a client's progress request. Like a member, the proxy does not respond while one of
+     * the client's watches is lagging; the client has to retry.
      */
     synchronized void requestProgress(ClientWatchStream call) {
         Set<UpstreamWatchStream> upstreamStreams = new HashSet<>();
@@ -191,13 +193,13 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * How far the watches of a call are.
+     * A client's pending progress request.
      *
-     * @param pendingStreams streams that have not answered yet
+     * @param pendingStreams the upstream streams that have not responded yet
      */
     record ProgressRequest(ClientWatchStream call, Set<UpstreamWatchStream> pendingStreams) {}
 
-    /** The client has read what waited for it: its watches that were behind go on. */
+    /** Resumes a client's lagging watches after it has drained its queue. */
     synchronized void catchUp(ClientWatchStream call) {
         if (!clientStreams.contains(call)) {
             return;
@@ -251,9 +253,9 @@ public final class WatchCoalescer implements AutoCloseable {
         }
     }
 
-    // ---- members
+    // ---- upstream responses
 
-    /** A member's answer, with the keys as clients see them. */
+    /** Strips the namespace prefix from a serialized response. */
     byte[] translate(byte[] response) {
         return namespace.watchResponse(response);
     }
@@ -269,7 +271,7 @@ public final class WatchCoalescer implements AutoCloseable {
         return all;
     }
 
-    /** The member has created the feed, for the first time or once more. */
+    /** Called when the member has created or recreated an upstream watch. */
     void onCreated(UpstreamWatch watch, ResponseHeader header) {
         long nextRevision = header.getRevision() + 1;
         long start = watch.nextRevision == 0 ? nextRevision : watch.nextRevision;
@@ -283,7 +285,8 @@ public final class WatchCoalescer implements AutoCloseable {
             firstWatcher.stream.onCreated(header);
         }
         if (startsInFuture) {
-            // A member tells nothing of progress on a stream with a watch that has yet to begin.
+            // A member sends no progress on a stream that has a watch with a future start revision,
+            // so watch from now on.
             watch.nextRevision = nextRevision;
         }
         tryCoalesce(watch);
@@ -292,7 +295,7 @@ public final class WatchCoalescer implements AutoCloseable {
         }
     }
 
-    /** The member did not create the feed. */
+    /** Called when the member has rejected the creation of an upstream watch. */
     void onCreateRejected(UpstreamWatch watch, WatchResponse response) {
         sharedWatches.remove(watch.range, watch);
         for (ClientWatch watcher : List.copyOf(watch.watchers)) {
@@ -300,7 +303,7 @@ public final class WatchCoalescer implements AutoCloseable {
             if (watcher == watcher.stream.pendingCreate) {
                 watcher.stream.onCreateRejected(response);
             } else if (isInvalidToken(response.getCancelReason())) {
-                // As if the connection to the member had ended, so that the client logs in again.
+                // Fail the stream like a lost connection, so that the client authenticates again.
                 watcher.stream.close(
                         Status.UNAVAILABLE.withDescription(response.getCancelReason()));
             } else {
@@ -320,7 +323,7 @@ public final class WatchCoalescer implements AutoCloseable {
         watcher.stream.send(response.setWatchId(watcher.id).build());
     }
 
-    /** Gives an answer with events to the watches of the feed that have not seen them. */
+    /** Sends a response's events to the attached client watches that have not received them. */
     void onEvents(UpstreamWatch watch, UpstreamWatchResponse response) {
         watch.fragments.add(response);
         if (response.envelope().getFragment()) {
@@ -349,7 +352,7 @@ public final class WatchCoalescer implements AutoCloseable {
         tryCoalesce(watch);
     }
 
-    /** An answer, or a part of one, as all watches get it. */
+    /** A complete response or one fragment of it, shared by all client watches. */
     private record Fragment(byte[] header, boolean hasMore, EncodedEvents onEvents) {
         static Fragment of(UpstreamWatchResponse response) {
             byte[] header =
@@ -366,7 +369,9 @@ public final class WatchCoalescer implements AutoCloseable {
         }
     }
 
-    /** All events of the feed up to the header's revision have come (WA-24). */
+    /**
+     * Forwards a progress notification: all events up to the header's revision have been received.
+     */
     void onProgress(UpstreamWatch watch, ResponseHeader header) {
         for (ClientWatch watcher : watch.watchers) {
             if (watcher.progressNotify && watcher.nextRevision <= header.getRevision() + 1) {
@@ -380,12 +385,12 @@ public final class WatchCoalescer implements AutoCloseable {
         advance(watch, header.getRevision());
     }
 
-    /** Nothing up to this revision is still to come. */
+    /** Records that the upstream watch has received all events up to this revision. */
     void advance(UpstreamWatch watch, long revision) {
         watch.nextRevision = Math.max(watch.nextRevision, revision + 1);
         tryCoalesce(watch);
         if (watch.established && watch.stream.isPaced() && !hasSharedWatch(watch)) {
-            // Its client has caught up, and there is nobody to join: others may join it.
+            // The client has caught up and there is no shared watch to join, so create one.
             UpstreamWatch sharedWatch = new UpstreamWatch(watch.range, watch.nextRevision);
             move(watch, sharedWatch);
             stream(watch.stream.caller).open(sharedWatch);
@@ -397,7 +402,10 @@ public final class WatchCoalescer implements AutoCloseable {
         return sharedWatch != null && sharedWatch.established;
     }
 
-    /** A stream has answered: the last one to do so answers the client. */
+    /**
+     * Handles one upstream stream's progress response, and responds to the client once all streams
+     * have responded.
+     */
     void onProgressResponse(
             ProgressRequest request, UpstreamWatchStream stream, ResponseHeader header) {
         ClientWatchStream call = request.call();
@@ -416,8 +424,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * The watches of a feed join the shared one of their range, if they have seen all that it has
-     * brought; or it becomes the shared one, if there is none.
+     * Moves the client watches to the shared watch for their range if they have caught up with it.
+     * If there is no shared watch, this one takes that role.
      */
     private void tryCoalesce(UpstreamWatch watch) {
         UpstreamWatch sharedWatch = sharedWatches.get(watch.range);
@@ -444,8 +452,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * The member has ended the feed, mostly because events that it had not brought yet were
-     * compacted. Watchers that need none of these go on.
+     * Called when the member has canceled an upstream watch, usually because of compaction. Client
+     * watches that need no compacted revision continue on a new upstream watch.
      */
     void onCanceled(UpstreamWatch watch, WatchResponse response) {
         sharedWatches.remove(watch.range, watch);
@@ -466,8 +474,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * The connection of a stream is lost. Its feeds are made again on the next one, each with the
-     * watches of that stream's own caller: those of others are made with their own rights.
+     * Called when a stream's connection is lost. Its watches are recreated on reconnect. Client
+     * watches of other users move to their own streams, so that their own permissions are checked.
      */
     void onDisconnected(UpstreamWatchStream stream) {
         for (UpstreamWatch watch : List.copyOf(stream.upstreamWatches)) {
@@ -488,7 +496,7 @@ public final class WatchCoalescer implements AutoCloseable {
         }
     }
 
-    /** No member serves this caller's watches: its clients are told why. */
+    /** Closes the client streams of a caller that the cluster has permanently rejected. */
     void onRejected(UpstreamWatchStream stream, Status status) {
         Set<ClientWatchStream> affected = new HashSet<>();
         for (UpstreamWatch watch : stream.upstreamWatches) {
@@ -503,7 +511,7 @@ public final class WatchCoalescer implements AutoCloseable {
         }
     }
 
-    // ---- time
+    // ---- timer and shutdown
 
     private synchronized void tick() {
         for (UpstreamWatchStream stream : allStreams()) {
@@ -521,7 +529,7 @@ public final class WatchCoalescer implements AutoCloseable {
         return Status.UNAVAILABLE.withDescription("the proxy is stopping");
     }
 
-    /** Ends all watch calls; clients go elsewhere. */
+    /** Closes all client streams with {@code UNAVAILABLE}, so that clients fail over. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -2,18 +2,21 @@ package io.quorate.proxy.watch;
 
 import java.util.ArrayDeque;
 
-/** Answers that wait for a client. Any thread adds, one takes. */
+/** Responses that wait to be sent to one client. Supports many producers and a single consumer. */
 final class WatchResponseQueue {
-    /** Bytes above which a client is behind and gets no more events; control answers still fit. */
+    /**
+     * Above this size the client is lagging and gets no more events; control responses are still
+     * queued.
+     */
     private static final int MAX_BYTES = 1 << 20;
 
-    /** Answers above which the client is to read before it asks for more. */
+    /** Above this count, no more requests are read from the client. */
     private static final int MAX_RESPONSES = 1000;
 
     private ArrayDeque<SerializedWatchResponse> incoming = new ArrayDeque<>();
     private long bytes;
 
-    /** The reader's. */
+    /** Confined to the consumer. */
     private ArrayDeque<SerializedWatchResponse> draining = new ArrayDeque<>();
 
     synchronized boolean hasCapacity() {
@@ -29,7 +32,7 @@ final class WatchResponseQueue {
         bytes += response.queuedBytes();
     }
 
-    /** The next answer, or null when there is none now. */
+    /** Returns the next response, or null if the queue is empty. */
     SerializedWatchResponse poll() {
         if (draining.isEmpty()) {
             swap();

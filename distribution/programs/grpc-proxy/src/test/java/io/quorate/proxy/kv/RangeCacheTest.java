@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** The cache before members that answer each read with another text. */
+/** Tests the cache against a fake upstream that numbers its responses. */
 @Tag("GP-07")
 final class RangeCacheTest {
     private static final CallerMetadata ANONYMOUS = new CallerMetadata("", false, "");
@@ -27,7 +27,7 @@ final class RangeCacheTest {
     private long now;
     private int upstreamCalls;
     private final RangeCache cache = new RangeCache(new MetricRegistry(), () -> now);
-    private final UnaryCall upstream = (request, caller) -> bytes("answer " + ++upstreamCalls);
+    private final UnaryCall upstream = (request, caller) -> bytes("response " + ++upstreamCalls);
     private final UnaryCall reads = cache.cacheReads(upstream);
 
     private static byte[] bytes(String text) {
@@ -53,11 +53,11 @@ final class RangeCacheTest {
 
     @Test
     void serializableReadIsServedFromCache() {
-        assertEquals("answer 1", read(key("a"), ANONYMOUS));
-        assertEquals("answer 1", readSerializable(key("a")));
-        assertEquals("answer 2", read(key("a"), ANONYMOUS));
-        assertEquals("answer 2", readSerializable(key("a")));
-        assertEquals("answer 3", readSerializable(key("a").setKeysOnly(true)));
+        assertEquals("response 1", read(key("a"), ANONYMOUS));
+        assertEquals("response 1", readSerializable(key("a")));
+        assertEquals("response 2", read(key("a"), ANONYMOUS));
+        assertEquals("response 2", readSerializable(key("a")));
+        assertEquals("response 3", readSerializable(key("a").setKeysOnly(true)));
     }
 
     @Test
@@ -68,17 +68,17 @@ final class RangeCacheTest {
         UnaryCall write = (request, caller) -> bytes("done");
         var put = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
         cache.invalidateOnPut(write).invoke(put, ALICE);
-        assertEquals("answer 4", readSerializable(key("a")));
-        assertEquals("answer 2", readSerializable(key("b")));
-        assertEquals("answer 5", readSerializable(prefix("a")));
+        assertEquals("response 4", readSerializable(key("a")));
+        assertEquals("response 2", readSerializable(key("b")));
+        assertEquals("response 5", readSerializable(prefix("a")));
         var delete =
                 DeleteRangeRequest.newBuilder()
                         .setKey(Keys.of("b"))
                         .setRangeEnd(Keys.unboundedEnd())
                         .build();
         cache.invalidateOnDelete(write).invoke(delete.toByteArray(), ANONYMOUS);
-        assertEquals("answer 4", readSerializable(key("a")));
-        assertEquals("answer 6", readSerializable(key("b")));
+        assertEquals("response 4", readSerializable(key("a")));
+        assertEquals("response 6", readSerializable(key("b")));
         var txn =
                 TxnRequest.newBuilder()
                         .addFailure(
@@ -86,12 +86,12 @@ final class RangeCacheTest {
                                         .setRequestPut(
                                                 PutRequest.newBuilder().setKey(Keys.of("b"))));
         cache.invalidateOnTxn(write).invoke(txn.build().toByteArray(), ANONYMOUS);
-        assertEquals("answer 7", readSerializable(key("b")));
+        assertEquals("response 7", readSerializable(key("b")));
         cache.invalidateAll(write).invoke(new byte[0], ANONYMOUS);
-        assertEquals("answer 8", readSerializable(key("a")));
+        assertEquals("response 8", readSerializable(key("a")));
     }
 
-    /** Its answer may be from before the write, and nobody would ever correct it. */
+    /** The response may predate the write, and no later invalidation would remove it. */
     @Test
     void readConcurrentWithWriteIsNotCached() {
         var put = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
@@ -102,24 +102,24 @@ final class RangeCacheTest {
                     return bytes("before the write");
                 });
         racingRead.invoke(key("a").build().toByteArray(), ANONYMOUS);
-        assertEquals("answer 1", readSerializable(key("a")));
+        assertEquals("response 1", readSerializable(key("a")));
     }
 
     @Test
     void authenticatedRequestsBypassCache() {
-        assertEquals("answer 1", read(key("a").setSerializable(true), ALICE));
-        assertEquals("answer 2", readSerializable(key("a")));
-        assertEquals("answer 3", read(key("a").setSerializable(true), ALICE));
-        assertEquals("answer 2", readSerializable(key("a")));
+        assertEquals("response 1", read(key("a").setSerializable(true), ALICE));
+        assertEquals("response 2", readSerializable(key("a")));
+        assertEquals("response 3", read(key("a").setSerializable(true), ALICE));
+        assertEquals("response 2", readSerializable(key("a")));
     }
 
     @Test
     void entryExpiresAfterOneMinute() {
         readSerializable(key("a"));
         now += Duration.ofSeconds(59).toNanos();
-        assertEquals("answer 1", readSerializable(key("a")));
+        assertEquals("response 1", readSerializable(key("a")));
         now += Duration.ofSeconds(2).toNanos();
-        assertEquals("answer 2", readSerializable(key("a")));
+        assertEquals("response 2", readSerializable(key("a")));
     }
 
     @Test
@@ -127,9 +127,9 @@ final class RangeCacheTest {
         for (int i = 0; i < 2048; i++) {
             readSerializable(key("k" + i));
         }
-        assertEquals("answer 1", readSerializable(key("k0")));
+        assertEquals("response 1", readSerializable(key("k0")));
         readSerializable(key("one more"));
-        assertEquals("answer 1", readSerializable(key("k0")));
-        assertEquals("answer 2050", readSerializable(key("k1")));
+        assertEquals("response 1", readSerializable(key("k0")));
+        assertEquals("response 2050", readSerializable(key("k1")));
     }
 }

@@ -22,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Clients that keep their leases alive through the proxy. */
+/** Tests lease keep-alives through the proxy. */
 @Timeout(120)
 final class LeaseKeepAliveProxyTest {
     private static void renew(
@@ -57,7 +57,7 @@ final class LeaseKeepAliveProxyTest {
                     LeaseKeepAliveResponse renewed = streams.get(i).next().orElseThrow();
                     assertEquals(leases.get(i), renewed.getID());
                     assertEquals(100 + i, renewed.getTTL());
-                    // One that is not there, or no more, has no time left.
+                    // An unknown or expired lease has a TTL of 0.
                     assertEquals(0, streams.get(i).next().orElseThrow().getTTL());
                 }
                 assertEquals(round == 0 ? 1 : 2, member.startedRpcs("LeaseKeepAlive"));

@@ -34,7 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two proxies whose clients do not see each other's keys, and a client that sees all (GP-08). */
+/** Tests two proxies with different namespaces, observed by a client that connects directly. */
 @Tag("GP-08")
 @Timeout(120)
 final class NamespaceTest {
@@ -73,7 +73,7 @@ final class NamespaceTest {
 
     @Test
     void unboundedRangeIsLimitedToNamespace() {
-        direct.kv().put("a0", "after ours");
+        direct.kv().put("a0", "just past namespace a/");
         clientA.kv().put("k", "ours");
         clientB.kv().put("k", "theirs");
         assertEquals("ours", clientA.kv().get("k").orElseThrow().getValue().toStringUtf8());
@@ -173,7 +173,7 @@ final class NamespaceTest {
         long leaseA = clientA.leases().grant(60).getID();
         long leaseB = clientB.leases().grant(60).getID();
         var leaderA = clientA.elections().campaign(name, leaseA, Keys.of("one")).getLeader();
-        // The same name is another election there, or this would wait for ever.
+        // This would block forever if both namespaces shared the election.
         var leaderB = clientB.elections().campaign(name, leaseB, Keys.of("two")).getLeader();
         clientA.elections().proclaim(leaderA, Keys.of("three"));
         KeyValue leaderKv = clientA.elections().leader(name).getKv();

@@ -30,7 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** Watches through the proxy, which has as few as possible at the member. */
+/** Tests watch delivery and coalescing through the proxy. */
 @Timeout(120)
 final class WatchCoalescerTest {
     private static TestMember member;
@@ -40,7 +40,7 @@ final class WatchCoalescerTest {
     private GrpcProxy proxy;
     private Client client;
 
-    /** Past the proxy. */
+    /** Connects to the member without the proxy. */
     private Client direct;
 
     private long baseRevision;
@@ -73,7 +73,7 @@ final class WatchCoalescerTest {
         for (AutoCloseable closeable : resources.reversed()) {
             closeable.close();
         }
-        TestMember.await("no watch is left", () -> member.watcherCount() == 0);
+        TestMember.await("the member has no watches", () -> member.watcherCount() == 0);
     }
 
     private TestWatchStream watch() {
@@ -106,7 +106,7 @@ final class WatchCoalescerTest {
             }
             streams.add(watch);
         }
-        TestMember.await("one watch", () -> member.watcherCount() == 1);
+        TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
         direct.kv().put("one", "x");
         for (TestWatchStream watch : streams) {
             List<Long> ids = new ArrayList<>();
@@ -139,7 +139,7 @@ final class WatchCoalescerTest {
         }
         assertEquals(LongStream.rangeClosed(11, 70).boxed().toList(), late.revisions(60));
         assertEquals(LongStream.rangeClosed(51, 70).boxed().toList(), live.revisions(20));
-        TestMember.await("one watch", () -> member.watcherCount() == 1);
+        TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
         direct.kv().put("past", "last");
         late.expect("0 @71: past=last (71)");
         live.expect("0 @71: past=last (71)");
@@ -279,7 +279,7 @@ final class WatchCoalescerTest {
             fast.next();
         }
         assertEquals(LongStream.rangeClosed(1, 60).boxed().toList(), slow.revisions(60));
-        TestMember.await("one watch", () -> member.watcherCount() == 1);
+        TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
         direct.kv().put("slow", "end");
         slow.expect("0 @61: slow=end (61)");
         fast.expect("0 @61: slow=end (61)");
@@ -304,7 +304,9 @@ final class WatchCoalescerTest {
         assertEquals(1, fragment.getEventsCount());
     }
 
-    /** A member cuts answers at 2 MiB, which these are with what was there before. */
+    /**
+     * Together with their previous values, these puts exceed the member's fragment size of 2 MiB.
+     */
     private static TxnRequest twoLargePuts(String letter) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (String key : List.of("fragment/1", "fragment/2")) {

@@ -2,8 +2,8 @@ package io.quorate.benchmarks.client;
 
 import io.grpc.Channel;
 
-/** What the clients of a load call a server through. */
+/** The channels through which simulated clients reach a server. */
 public interface ChannelPool {
-    /** A channel for the client of that number: clients are spread evenly. */
+    /** Returns the channel for the client with this index. Clients are distributed evenly. */
     Channel channelFor(int client);
 }

@@ -5,9 +5,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * For calls of which only a failure matters.
+ * A stream observer that ignores responses and reports only errors.
  *
- * @param failed completed with it
+ * @param failed completed exceptionally with the error
  */
 record ErrorObserver(CompletableFuture<Void> failed) implements StreamObserver<byte[]> {
     @Override

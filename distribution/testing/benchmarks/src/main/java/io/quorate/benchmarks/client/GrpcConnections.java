@@ -21,12 +21,15 @@ import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
 /**
- * HTTP/2 connections on the project's own client core, set up to cost the measuring machine little:
- * one platform thread for each connection reads, runs the calls' callbacks, and writes in one go
- * what those have sent.
+ * HTTP/2 connections built on Quorate's own gRPC client, tuned for low client overhead. Each
+ * connection has one platform thread that reads, runs the callbacks, and flushes what they sent in
+ * a single write.
  */
 public final class GrpcConnections implements ChannelPool, AutoCloseable {
-    /** Messages stay encoded: parsing them would be the client's time, not the server's. */
+    /**
+     * Leaves messages serialized, so that client-side parsing does not count toward the measured
+     * latency.
+     */
     private static final MethodDescriptor.Marshaller<byte[]> RAW_MARSHALLER =
             new MethodDescriptor.Marshaller<>() {
                 @Override
@@ -44,7 +47,7 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
                 }
             };
 
-    /** Callbacks run in the connection's reader. */
+    /** Call options that run callbacks on the connection's reader thread. */
     public static final CallOptions ON_READER_THREAD =
             CallOptions.DEFAULT.withExecutor(Runnable::run);
 
@@ -58,9 +61,9 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
     }
 
     /**
-     * To several members in turn.
+     * Connects to several members round-robin.
      *
-     * @param connections all together, but at least one for each member
+     * @param connections the total number; each member gets at least one
      */
     public GrpcConnections(List<Integer> ports, int connections) throws IOException {
         for (int i = 0; i < Math.max(ports.size(), connections); i++) {
@@ -111,7 +114,7 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
             try {
                 socket.close();
             } catch (IOException e) {
-                // The measurement is over; nothing depends on it.
+                // Ignored: the measurement has finished.
             }
         }
     }

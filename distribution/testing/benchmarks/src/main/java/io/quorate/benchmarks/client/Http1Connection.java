@@ -16,20 +16,22 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 
-/** A connection of HTTP/1.1 with at most one request under way. */
+/** An HTTP/1.1 connection with at most one request in flight. */
 public final class Http1Connection {
     private static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
     private final SocketChannel socket;
 
-    /** Of the call under way; set by its sender before the reader can see an answer. */
+    /**
+     * Listener of the request in flight. The sender sets it before the reader can see a response.
+     */
     private volatile ClientCall.Listener<byte[]> listener;
 
-    // Touched by the reader only: what has come of the answer.
+    // The partial response. Confined to the reader thread.
     private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];
     private int length;
 
-    /** Opens it; reads do not block from then on. */
+    /** Connects to a loopback port and switches the socket to non-blocking mode. */
     public Http1Connection(int port) throws IOException {
         socket = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
@@ -40,21 +42,21 @@ public final class Http1Connection {
         return socket;
     }
 
-    /** Sends a request whose answer the listener gets. */
+    /** Sends a request and registers the listener for its response. */
     public void send(ClientCall.Listener<byte[]> listener, ByteBuffer... request)
             throws IOException {
         this.listener = listener;
         ByteBuffer last = request[request.length - 1];
         while (last.hasRemaining()) {
-            // The server reads while we write: there is room again at once.
+            // Spinning is brief, because the server reads concurrently.
             socket.write(request);
         }
     }
 
     /**
-     * Takes what has come; the rest of the answer may still be missing.
+     * Reads the available bytes.
      *
-     * @return tells the caller how its call has ended; empty while some of the answer is missing
+     * @return a task that notifies the listener, or empty if the response is still incomplete
      */
     public Optional<Runnable> read() throws IOException {
         if (length == buffer.length) buffer = Arrays.copyOf(buffer, 2 * length);
@@ -85,7 +87,7 @@ public final class Http1Connection {
         return Status.UNKNOWN.withDescription(response.status() + " " + body.strip());
     }
 
-    /** Tells the caller, if there is one, why no answer will come. */
+    /** Fails the request in flight, if any. */
     void fail(IOException cause) {
         ClientCall.Listener<byte[]> pending = listener;
         if (pending != null) {

@@ -15,11 +15,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
-/** A whole answer of HTTP/1.1. */
+/** A complete HTTP/1.1 response. */
 public record HttpResponse(int status, byte[] body) {
     private static final int BUFFER_BYTES = 512;
 
-    /** What the bytes hold from their begin on; empty while its end has not come. */
+    /**
+     * Parses the response at the start of {@code bytes}; returns empty if it is still incomplete.
+     */
     public static Optional<HttpResponse> parse(byte[] bytes, int length) throws IOException {
         var buffer = new SessionInputBufferImpl(BUFFER_BYTES);
         var in = new Received(bytes, length);

@@ -24,9 +24,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Makes calls as JSON, each on a connection that is idle, by the paths of etcd's gateway. Requests
- * come in their wire form, answers go as the text that they are. One thread reads all connections
- * and runs the callbacks, whatever executor a call names; deadlines are not looked at.
+ * A gRPC channel that sends each call to etcd's JSON gateway over an idle HTTP/1.1 connection.
+ * Requests are passed in as protobuf bytes; responses are returned as unparsed JSON.
+ *
+ * <p>One thread reads all connections and runs the callbacks. The executor and deadline of a call
+ * are ignored.
  */
 final class JsonChannel extends Channel implements AutoCloseable {
     private static final byte[] EMPTY = {};
@@ -57,7 +59,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
                 selector.select(key -> read((Http1Connection) key.attachment()));
             }
         } catch (ClosedSelectorException e) {
-            // The measurement is over.
+            // The channel was closed.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -68,7 +70,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
             connection
                     .read()
                     .ifPresent(callback -> {
-                        // Before its callback, which makes the next call.
+                        // Release the connection first, because the callback sends the next
+                        // request.
                         synchronized (idle) {
                             idle.push(connection);
                         }
@@ -93,7 +96,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
     private void send(
             MethodDescriptor<?, ?> method, byte[] message, ClientCall.Listener<byte[]> listener) {
         byte[] body = REQUEST_CODECS.get(method).write(message, EMPTY, EMPTY);
-        // In the group KV a path ends as the method is called.
+        // KV gateway paths end in the lower-case method name.
         String head =
                 "POST /v3/kv/"
                         + method.getBareMethodName().toLowerCase(Locale.ROOT)
@@ -121,7 +124,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
         selector.close();
     }
 
-    /** One call; the methods of {@link Rpcs} take and give bytes. */
+    /** A unary call. The methods in {@link Rpcs} use byte arrays for requests and responses. */
     private final class Call<Q, A> extends ClientCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
         private Listener<byte[]> listener;
@@ -149,12 +152,12 @@ final class JsonChannel extends Channel implements AutoCloseable {
 
         @Override
         public void request(int messages) {
-            // There is one answer, and it is wanted.
+            // No flow control: the single response is always delivered.
         }
 
         @Override
         public void cancel(String message, Throwable cause) {
-            // The load tool cancels nothing but by closing all.
+            // Not supported: the benchmarks cancel calls only by closing the channel.
         }
     }
 }

@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Connections of HTTP/1.1 that stay open, for calls as JSON. Two threads read them all, so that the
- * measuring machine is left to the server.
+ * Persistent HTTP/1.1 connections to the JSON gateway. Only two threads read them, which leaves the
+ * machine's CPUs to the server.
  */
 public final class JsonConnections implements ChannelPool, AutoCloseable {
     private static final int READER_THREADS = 2;
 
     private final List<JsonChannel> channels = new ArrayList<>();
 
-    /** To several members in turn. */
+    /** Connects to several members round-robin. */
     public JsonConnections(List<Integer> ports, int connections) throws IOException {
         int readers = Math.min(READER_THREADS, connections);
         List<List<Http1Connection>> groups = new ArrayList<>();

@@ -7,12 +7,12 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * One combination to measure.
+ * One combination of load parameters, with the keys and values that it generates.
  *
- * @param connections HTTP/2 connections, at most one for each client
- * @param clients calls under way at any time, over all connections
- * @param keys distinct keys
- * @param rate calls a second of an open loop; 0 = a closed loop
+ * @param connections the number of HTTP/2 connections, at most one per client
+ * @param clients the number of requests in flight over all connections
+ * @param keys the number of distinct keys
+ * @param rate requests per second for an open loop, or 0 for a closed loop
  */
 public record LoadProfile(
         int connections,
@@ -39,7 +39,9 @@ public record LoadProfile(
         return new LoadProfile(connections, clients, keyBytes, valueBytes, keys, rate, members);
     }
 
-    /** As the results name it: what differs from the usual. */
+    /**
+     * Returns the profile's name in the results: the client count and any non-default parameters.
+     */
     public String title() {
         StringBuilder title = new StringBuilder(pluralize(clients, "client"));
         if (members > 1) title.append(", ").append(pluralize(members, "member"));
@@ -55,12 +57,12 @@ public record LoadProfile(
         return String.format(Locale.ROOT, "%,d %s%s", count, noun, count == 1 ? "" : "s");
     }
 
-    /** The key of that number: its digits, with zeros in front. */
+    /** Returns the key with this index: its decimal digits, padded with zeros. */
     public ByteString key(long index) {
         return ByteString.copyFrom(zeroPad(index, keyBytes), StandardCharsets.US_ASCII);
     }
 
-    /** A value that does not compress, the same for the same key. */
+    /** Returns an incompressible value that depends only on the index. */
     public ByteString value(long index) {
         byte[] value = new byte[valueBytes];
         new SplittableRandom(index).nextBytes(value);

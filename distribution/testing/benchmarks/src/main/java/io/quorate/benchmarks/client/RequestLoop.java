@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
-/** So many calls in order of their numbers, some of them under way at any time. */
+/** Sends a fixed number of requests in index order, with a fixed number in flight. */
 public final class RequestLoop {
     private final ChannelPool channels;
     private final MethodDescriptor<byte[], byte[]> method;

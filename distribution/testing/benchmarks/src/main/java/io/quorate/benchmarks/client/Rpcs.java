@@ -20,7 +20,7 @@ import io.quorate.api.proto.StatusResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Methods on encoded messages, and single calls that are not measured. */
+/** Method descriptors for serialized messages, and helpers for unmeasured RPCs. */
 public final class Rpcs {
     public static final MethodDescriptor<byte[], byte[]> PUT =
             GrpcConnections.unary(KVGrpc.getPutMethod().getFullMethodName());
@@ -46,7 +46,7 @@ public final class Rpcs {
 
     private Rpcs() {}
 
-    /** The answer to one call; blocks. */
+    /** Makes a blocking unary call and returns the serialized response. */
     public static byte[] call(
             Channel channel, MethodDescriptor<byte[], byte[]> method, byte[] request) {
         return ClientCalls.blockingUnaryCall(
@@ -56,7 +56,10 @@ public final class Rpcs {
                 request);
     }
 
-    /** Sends a call without a deadline; its answer completes the future, in the reader. */
+    /**
+     * Starts a unary call without a deadline. The future completes on the connection's reader
+     * thread.
+     */
     public static CompletableFuture<byte[]> callAsync(
             Channel channel, MethodDescriptor<byte[], byte[]> method, byte[] request) {
         CompletableFuture<byte[]> response = new CompletableFuture<>();
@@ -89,7 +92,7 @@ public final class Rpcs {
         }
     }
 
-    /** The store's revision, as a linearizable or a local read has it. */
+    /** Returns the store's current revision, using a serializable or a linearizable read. */
     public static long revision(Channel channel, boolean serializable) {
         byte[] request =
                 RangeRequest.newBuilder()
@@ -105,7 +108,7 @@ public final class Rpcs {
         }
     }
 
-    /** Puts the keys with the numbers 0 to {@code count - 1}, modulo the setup's keys. */
+    /** Performs {@code count} puts, cycling through the profile's keys. */
     public static void populate(GrpcConnections connections, LoadProfile profile, long count) {
         new RequestLoop(
                         connections,
@@ -121,7 +124,7 @@ public final class Rpcs {
                 .run();
     }
 
-    /** The end of the range of all keys that start so; no key may consist of 0xff only. */
+    /** Returns the range end for a prefix query. The last byte of the prefix must not be 0xff. */
     public static ByteString prefixEnd(ByteString prefix) {
         byte[] end = prefix.toByteArray();
         end[end.length - 1]++;

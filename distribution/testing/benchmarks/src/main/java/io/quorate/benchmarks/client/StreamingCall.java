@@ -9,7 +9,7 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** An open stream whose answers are told in the connection's reader. */
+/** A bidirectional stream whose responses are delivered on the connection's reader thread. */
 public final class StreamingCall extends ClientCall.Listener<byte[]> {
     private final ClientCall<byte[], byte[]> call;
     private final Consumer<byte[]> onResponse;
@@ -38,7 +38,7 @@ public final class StreamingCall extends ClientCall.Listener<byte[]> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        // Also when the server ends it well: these streams end with their connection.
+        // Even an OK status is a failure: these streams should last as long as their connection.
         failed.completeExceptionally(status.asRuntimeException());
     }
 }

@@ -14,9 +14,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** What to measure: a command and its options, all checked when it is made. */
+/** A scenario and its options, validated on construction. */
 public final class BenchmarkOptions {
-    /** The commands that measure server processes, with the defaults in which they differ. */
+    /** The scenarios that benchmark server processes, with their individual defaults. */
     public enum Mode {
         LOAD(3, 10_000, 64, 5, 10),
         STEADY(1, 10_000, 1, 10, 20),
@@ -60,7 +60,7 @@ public final class BenchmarkOptions {
             };
         }
 
-        /** Calls a second; 0 is a closed loop. */
+        /** Returns the default request rates per second; 0 means a closed loop. */
         private List<Integer> rates() {
             return switch (this) {
                 case STEADY -> List.of(100, 500, 2_000);
@@ -73,22 +73,22 @@ public final class BenchmarkOptions {
             return this == JSON ? "put,range" : "put,range,serializable";
         }
 
-        /** As it is written on the command line. */
+        /** Returns the name on the command line. */
         public String command() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
-    /** A program under the name that the results carry. */
+    /** A server binary and its name in the results. */
     public record Server(String name, Path executable) {}
 
-    /** Which members the clients talk to. */
+    /** The members that receive requests. */
     public enum Target {
         ALL,
         LEADER
     }
 
-    /** What is assumed of any server when the time a run takes is estimated; puts a second. */
+    /** Put throughput assumed for any server when estimating the duration of a run. */
     private static final int ESTIMATED_PUTS_PER_SECOND = 20_000;
 
     private final Mode mode;
@@ -144,14 +144,16 @@ public final class BenchmarkOptions {
         for (int i = 1; i < args.size(); i += 2) {
             String option = args.get(i);
             if (!KNOWN_OPTIONS.contains(option)) {
-                throw new IllegalArgumentException("no option " + option);
+                throw new IllegalArgumentException("unknown option " + option);
             }
-            if (i + 1 == args.size()) throw new IllegalArgumentException(option + " needs a value");
+            if (i + 1 == args.size()) {
+                throw new IllegalArgumentException(option + " requires a value");
+            }
             valuesByOption.computeIfAbsent(option, name -> new ArrayList<>()).add(args.get(i + 1));
         }
         servers = values("--server").stream().map(BenchmarkOptions::parseServer).toList();
         if (servers.isEmpty() || servers.size() > 2) {
-            throw new IllegalArgumentException("one --server or two are needed");
+            throw new IllegalArgumentException("--server must be given once or twice");
         }
         if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
             throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
@@ -159,11 +161,12 @@ public final class BenchmarkOptions {
         members = number("--members", mode.members());
         int minMembers = mode == Mode.FAILOVER || mode == Mode.RESTART ? 3 : 1;
         if (members < minMembers) {
-            throw new IllegalArgumentException(mode.command() + " needs 3 members or more");
+            throw new IllegalArgumentException(mode.command() + " requires at least 3 members");
         }
         target = target(lastValue("--target").orElse("all"));
         if (mode == Mode.RESTART && target != Target.ALL) {
-            throw new IllegalArgumentException("restart calls all members; leave --target out");
+            throw new IllegalArgumentException(
+                    "restart sends requests to all members; remove --target");
         }
         workloads = workloads(lastValue("--workloads").orElse(mode.workloads()));
         watchers = numbers("--watchers", "1000");
@@ -183,14 +186,15 @@ public final class BenchmarkOptions {
         buildProfiles();
         boolean tooFewKeys = profiles.stream().anyMatch(profile -> profile.keys() < 1_000);
         if (tooFewKeys && workloads.contains(Workload.Kind.PREFIX)) {
-            throw new IllegalArgumentException("the workload prefix needs --keys 1000 or more");
+            throw new IllegalArgumentException("the prefix workload requires --keys 1000 or more");
         }
         if (mode == Mode.JSON && workloads.contains(Workload.Kind.KUBERNETES)) {
-            throw new IllegalArgumentException("kubernetes reads its answers: load measures it");
+            throw new IllegalArgumentException(
+                    "the json scenario does not support the kubernetes workload; use load");
         }
     }
 
-    /** Every combination of the lists that were given. */
+    /** Builds a load profile for every combination of the list-valued options. */
     private void buildProfiles() {
         String defaultClients =
                 mode == Mode.FSYNCS ? "1,10,100,1000" : String.valueOf(mode.clients);
@@ -220,24 +224,28 @@ public final class BenchmarkOptions {
         return lastValue("--rate").isEmpty() ? mode.rates() : numbers("--rate", "");
     }
 
-    /** Reads the command line; an {@link IllegalArgumentException} names what is wrong with it. */
+    /**
+     * Parses a command line.
+     *
+     * @throws IllegalArgumentException if it is invalid
+     */
     public static BenchmarkOptions parse(List<String> args) {
-        if (args.isEmpty()) throw new IllegalArgumentException("no command");
+        if (args.isEmpty()) throw new IllegalArgumentException("missing command");
         Mode mode =
                 mode(args.getFirst())
                         .orElseThrow(() ->
-                                new IllegalArgumentException("no command " + args.getFirst()));
+                                new IllegalArgumentException("unknown command " + args.getFirst()));
         return new BenchmarkOptions(mode, args);
     }
 
-    /** The command of that name, unless it is one of those that start no server. */
+    /** Returns the scenario with this name, or empty if there is none. */
     static Optional<Mode> mode(String command) {
         return Arrays.stream(Mode.values())
                 .filter(mode -> mode.command().equals(command))
                 .findAny();
     }
 
-    /** The same, but begins no round that would probably end after so many seconds. */
+    /** Returns a copy that skips rounds that are expected to end after this many seconds. */
     public BenchmarkOptions withTimeBudget(double seconds) {
         List<String> extended = new ArrayList<>(args);
         extended.addAll(List.of("--seconds", Long.toString(Math.max(1, Math.round(seconds)))));
@@ -248,7 +256,7 @@ public final class BenchmarkOptions {
         return mode;
     }
 
-    /** One server, or two to compare. */
+    /** Returns one server, or two to compare. */
     public List<Server> servers() {
         return servers;
     }
@@ -265,22 +273,22 @@ public final class BenchmarkOptions {
         return workloads;
     }
 
-    /** All combinations to measure; at least one. */
+    /** Returns all load profiles to measure; never empty. */
     public List<LoadProfile> profiles() {
         return profiles;
     }
 
-    /** For the runs that measure one combination only. */
+    /** Returns the first load profile, for scenarios that measure only one. */
     public LoadProfile profile() {
         return profiles.getFirst();
     }
 
-    /** Watchers of one key, over all connections; one number for each measurement. */
+    /** Returns the watcher counts to measure, each a total over all connections. */
     public List<Integer> watchers() {
         return watchers;
     }
 
-    /** Leases kept alive in turn. */
+    /** Returns the number of leases to keep alive. */
     public int leases() {
         return leases;
     }
@@ -301,7 +309,7 @@ public final class BenchmarkOptions {
         return duration;
     }
 
-    /** Calls to measure; 0 = go by {@link #duration()}. */
+    /** Returns the number of requests to measure, or 0 to measure for {@link #duration()}. */
     public long requestLimit() {
         return requestLimit;
     }
@@ -310,12 +318,12 @@ public final class BenchmarkOptions {
         return rounds;
     }
 
-    /** How often the leader of one cluster is killed. */
+    /** Returns how many times the leader is killed per round. */
     public int kills() {
         return kills;
     }
 
-    /** Threads that compete with the servers for the cores. */
+    /** Returns the number of spinning threads that compete with the servers for CPU. */
     public int busyLoops() {
         return busyLoops;
     }
@@ -324,12 +332,12 @@ public final class BenchmarkOptions {
         return idle;
     }
 
-    /** No further round is begun that would end after this. */
+    /** Returns the time budget. Rounds that would exceed it are skipped. */
     public Optional<Duration> budget() {
         return budget;
     }
 
-    /** Where data directories are made. */
+    /** Returns the parent of the data directories. */
     public Path directory() {
         return directory;
     }
@@ -338,12 +346,12 @@ public final class BenchmarkOptions {
         return json;
     }
 
-    /** The servers in the order of one round: every other round starts with the second. */
+    /** Returns the servers in their order for a round. The order is reversed in odd rounds. */
     public List<Server> serversInRound(int round) {
         return round % 2 == 0 ? servers : servers.reversed();
     }
 
-    /** The command line without paths of this machine, for the results. */
+    /** Returns the command line without local paths, for the result file. */
     public String commandLine() {
         List<String> parts = new ArrayList<>(List.of(args.getFirst()));
         for (int i = 1; i < args.size(); i += 2) {
@@ -358,7 +366,7 @@ public final class BenchmarkOptions {
         return String.join(" ", parts);
     }
 
-    /** About how long one server takes in one round, for the progress bar. */
+    /** Estimates how long one server takes for one round, for the progress bar. */
     public double estimatedRoundSeconds() {
         double window = warmUp.toSeconds() + duration.toSeconds();
         double populateSeconds = profiles.getLast().keys() / (double) ESTIMATED_PUTS_PER_SECOND;
@@ -391,7 +399,7 @@ public final class BenchmarkOptions {
 
     static Server parseServer(String text) {
         int equals = text.indexOf('=');
-        if (equals < 1) throw new IllegalArgumentException("--server needs NAME=FILE");
+        if (equals < 1) throw new IllegalArgumentException("--server must have the form NAME=FILE");
         return new Server(text.substring(0, equals), Path.of(text.substring(equals + 1)));
     }
 
@@ -405,7 +413,7 @@ public final class BenchmarkOptions {
         return switch (text) {
             case "all" -> Target.ALL;
             case "leader" -> Target.LEADER;
-            default -> throw new IllegalArgumentException("--target is all or leader");
+            default -> throw new IllegalArgumentException("--target must be all or leader");
         };
     }
 
@@ -435,7 +443,7 @@ public final class BenchmarkOptions {
         try {
             value = Integer.parseInt(text);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(option + " needs a number, not " + text, e);
+            throw new IllegalArgumentException(option + " must be a number, got " + text, e);
         }
         if (value < 1) throw new IllegalArgumentException(option + " must be at least 1");
         return value;

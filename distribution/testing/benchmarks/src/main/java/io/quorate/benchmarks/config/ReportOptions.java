@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What to make of results.
+ * Options of the {@code charts} and {@code report} commands.
  *
- * @param from the folder of results
- * @param into a page with places for tables
+ * @param from the directory of result files
+ * @param into a Markdown page with table placeholders
  */
 public record ReportOptions(Path from, Optional<Path> into) {
     public static ReportOptions parse(List<String> args, Path home) {
@@ -18,12 +18,14 @@ public record ReportOptions(Path from, Optional<Path> into) {
         Iterator<String> iterator = args.listIterator(1);
         while (iterator.hasNext()) {
             String option = iterator.next();
-            if (!iterator.hasNext()) throw new IllegalArgumentException(option + " needs a value");
+            if (!iterator.hasNext()) {
+                throw new IllegalArgumentException(option + " requires a value");
+            }
             String value = iterator.next();
             switch (option) {
                 case "--from" -> from = Path.of(value);
                 case "--into" -> into = Optional.of(Path.of(value));
-                default -> throw new IllegalArgumentException("no option " + option);
+                default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
         return new ReportOptions(from, into);

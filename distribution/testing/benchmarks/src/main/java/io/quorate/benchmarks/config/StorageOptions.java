@@ -8,15 +8,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a measurement of storage is about.
+ * Options of the storage benchmarks.
  *
- * @param backend name of the storage plugin, for the stores alone
- * @param server the server, for a whole member
- * @param settings of the plugin
- * @param batch rows that one commit puts
- * @param clients calls under way at any time
- * @param deletes whether a member deletes, compacts and defragments too
- * @param directory where data directories are made
+ * @param backend the storage plugin, for the {@code state} and {@code log} commands
+ * @param server the server, for the {@code member} command
+ * @param settings the plugin's settings
+ * @param batch the number of records per commit
+ * @param clients the number of requests in flight
+ * @param deletes whether {@code member} also deletes, compacts and defragments
+ * @param directory the parent of the data directories
  */
 public record StorageOptions(
         String backend,
@@ -45,7 +45,9 @@ public record StorageOptions(
         Iterator<String> iterator = args.iterator();
         while (iterator.hasNext()) {
             String option = iterator.next();
-            if (!iterator.hasNext()) throw new IllegalArgumentException(option + " needs a value");
+            if (!iterator.hasNext()) {
+                throw new IllegalArgumentException(option + " requires a value");
+            }
             String value = iterator.next();
             switch (option) {
                 case "--backend" -> backend = value;
@@ -62,7 +64,7 @@ public record StorageOptions(
                 case "--deletes" -> deletes = !value.equals("no");
                 case "--dir" -> directory = Path.of(value);
                 case "--json" -> json = Optional.of(Path.of(value));
-                default -> throw new IllegalArgumentException("no option " + option);
+                default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
         return new StorageOptions(
@@ -81,7 +83,9 @@ public record StorageOptions(
 
     private static String settingName(String setting) {
         int equals = setting.indexOf('=');
-        if (equals < 1) throw new IllegalArgumentException("--setting needs KEY=VALUE");
+        if (equals < 1) {
+            throw new IllegalArgumentException("--setting must have the form KEY=VALUE");
+        }
         return setting.substring(0, equals);
     }
 }

@@ -1,6 +1,8 @@
 package io.quorate.benchmarks.process;
 
-/** Threads that want a core each, as other programs on a member's machine do. */
+/**
+ * Spinning threads that compete with the servers for CPU, like other programs on a member's host.
+ */
 public final class BusyLoops implements AutoCloseable {
     private volatile boolean closed;
 
@@ -9,7 +11,7 @@ public final class BusyLoops implements AutoCloseable {
     }
 
     private void spin() {
-        // Without onSpinWait, for which a hypervisor would give the core away.
+        // No Thread.onSpinWait(): a hypervisor would react to it by descheduling the virtual CPU.
         while (!closed) {}
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.benchmarks.process;
 
 /**
- * How often a server has forced its data to disk, by its own count.
+ * A server's fsync counters, as reported by its metrics.
  *
- * @param logSyncs of the write-ahead log
- * @param commits of the state store; each is one sync or two
+ * @param logSyncs the number of WAL fsyncs
+ * @param commits the number of state store commits, each of which takes one or two fsyncs
  */
 public record DiskCounters(double logSyncs, double commits) {
     static final DiskCounters ZERO = new DiskCounters(0, 0);

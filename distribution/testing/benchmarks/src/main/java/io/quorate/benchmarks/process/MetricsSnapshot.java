@@ -8,12 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * What a member tells of itself.
+ * One scrape of a member's {@code /metrics} endpoint.
  *
- * @param lines in the text format of Prometheus
+ * @param lines the response in Prometheus text format
  */
 public record MetricsSnapshot(List<String> lines) {
-    /** The page of the member whose clients connect to that port. */
+    /** Scrapes the member that listens on this loopback client port. */
     public static MetricsSnapshot scrape(int port) throws IOException {
         URI uri = URI.create("http://127.0.0.1:" + port + "/metrics");
         try (BufferedReader lines =
@@ -24,9 +24,9 @@ public record MetricsSnapshot(List<String> lines) {
     }
 
     /**
-     * The value of a metric without labels.
+     * Returns the value of a metric without labels.
      *
-     * @throws IllegalArgumentException when there is none of that name
+     * @throws IllegalArgumentException if the metric is missing
      */
     public double value(String metric) {
         String prefix = metric + " ";
@@ -34,6 +34,6 @@ public record MetricsSnapshot(List<String> lines) {
                 .filter(line -> line.startsWith(prefix))
                 .mapToDouble(line -> Double.parseDouble(line.substring(prefix.length()).trim()))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("no metric " + metric));
+                .orElseThrow(() -> new IllegalArgumentException("metric not found: " + metric));
     }
 }

@@ -4,25 +4,25 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What Linux tells of a process. */
+/** Reads a process's resource usage from Linux's {@code /proc}. */
 public record ProcessStats(long pid) {
-    /** What Linux counts CPU time of processes in, on every machine of today: 1/100 s. */
+    /** Length of a clock tick in {@code /proc/PID/stat}: 10 ms on current Linux systems. */
     private static final long TICK_NANOS = 10_000_000;
 
-    /** CPU time the process has used so far, user and system, in nanoseconds. */
+    /** Returns the user and system CPU time so far, in nanoseconds. */
     public long cpuNanos() throws IOException {
         String stat = Files.readString(proc("stat"));
-        // The second field is the program's name in brackets and may hold blanks.
+        // The second field is the command name in parentheses, which may contain spaces.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * TICK_NANOS;
     }
 
-    /** Resident memory in bytes. */
+    /** Returns the resident set size in bytes. */
     public long residentBytes() throws IOException {
         return statusBytes("VmRSS:");
     }
 
-    /** The most resident memory that there was, in bytes. */
+    /** Returns the peak resident set size in bytes. */
     long peakBytes() throws IOException {
         return statusBytes("VmHWM:");
     }

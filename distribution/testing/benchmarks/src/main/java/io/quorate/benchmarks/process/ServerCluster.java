@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Members of one server program, each in a process and folder of its own; often only one. */
+/**
+ * A cluster of one or more members that run the same server binary, each with its own process and
+ * data directory.
+ */
 public final class ServerCluster implements AutoCloseable {
     private final BenchmarkOptions.Server server;
     private final List<String> commandPrefix;
@@ -24,16 +27,18 @@ public final class ServerCluster implements AutoCloseable {
     private final List<ServerProcess> processes = new ArrayList<>();
     private final int initialMembers;
 
-    /** Starts a new cluster and waits until every member serves. */
+    /** Bootstraps a cluster and waits until every member is ready. */
     public ServerCluster(BenchmarkOptions options, BenchmarkOptions.Server server)
             throws IOException {
         this(options, server, List.of(), options.members(), options.members());
     }
 
     /**
-     * @param commandPrefix words before those of the server program
-     * @param totalMembers members that have ports
-     * @param initialMembers how many of them make up the new cluster; the others may be added to it
+     * Bootstraps a cluster with ports reserved for later members.
+     *
+     * @param commandPrefix arguments that precede the server binary on the command line
+     * @param totalMembers the number of members to reserve ports for
+     * @param initialMembers the number of initial members; the rest may be added later
      */
     public ServerCluster(
             BenchmarkOptions options,
@@ -79,14 +84,14 @@ public final class ServerCluster implements AutoCloseable {
         return members.get(index);
     }
 
-    /** Starts the process of a member that was added to the cluster just now. */
+    /** Starts the process of the member that was just added to the cluster. */
     public ServerProcess startAddedMember() throws IOException {
         ServerProcess process = start(processes.size());
         processes.add(process);
         return process;
     }
 
-    /** Starts a member again whose process is gone. */
+    /** Restarts a member whose process has exited, and waits until it is ready. */
     public void restart(int index) throws IOException {
         processes.set(index, start(index));
         processes.get(index).awaitReady();
@@ -96,18 +101,22 @@ public final class ServerCluster implements AutoCloseable {
         return processes.get(index);
     }
 
-    /** Connections to the members that the options want; there is a leader. */
+    /**
+     * Waits for a leader and opens gRPC connections to the members selected by {@code --target}.
+     */
     public GrpcConnections connect(BenchmarkOptions options, int connections) throws IOException {
         return new GrpcConnections(targetPorts(options), connections);
     }
 
-    /** As above, for calls as JSON. */
+    /** Like {@link #connect}, but opens HTTP/1.1 connections to the JSON gateway. */
     public JsonConnections connectJson(BenchmarkOptions options, int connections)
             throws IOException {
         return new JsonConnections(targetPorts(options), connections);
     }
 
-    /** Of the members that the options want; there is a leader. */
+    /**
+     * Waits for a leader and returns the client ports of the members selected by {@code --target}.
+     */
     public List<Integer> targetPorts(BenchmarkOptions options) throws IOException {
         int leader = awaitLeader();
         if (options.target() == BenchmarkOptions.Target.LEADER) {
@@ -118,7 +127,7 @@ public final class ServerCluster implements AutoCloseable {
                 .toList();
     }
 
-    /** The number of the member that leads, as it says itself; waits for one. */
+    /** Waits until a member reports itself as the leader, and returns its index. */
     public int awaitLeader() throws IOException {
         for (int polls = 0; polls < 600; polls++) {
             for (int i = 0; i < processes.size(); i++) {
@@ -136,21 +145,21 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    /** CPU time of all members. */
+    /** Returns the total CPU time of all members. */
     public long cpuNanos() throws IOException {
         long sum = 0;
         for (ServerProcess process : processes) sum += process.cpuNanos();
         return sum;
     }
 
-    /** Resident memory of all members. */
+    /** Returns the total resident memory of all members. */
     public long residentBytes() throws IOException {
         long sum = 0;
         for (ServerProcess process : processes) sum += process.residentBytes();
         return sum;
     }
 
-    /** The sum of the most that each member ever had. */
+    /** Returns the sum of the members' peak resident memory. */
     public long peakBytes() throws IOException {
         long sum = 0;
         for (ServerProcess process : processes) sum += process.peakBytes();
@@ -163,7 +172,7 @@ public final class ServerCluster implements AutoCloseable {
         return sum;
     }
 
-    /** Ends all processes, not gently, as their data is removed. */
+    /** Kills all processes and deletes their data directories. */
     @Override
     public void close() throws IOException {
         for (ServerProcess process : processes) process.kill();

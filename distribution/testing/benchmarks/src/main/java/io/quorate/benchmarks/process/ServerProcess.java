@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** A member in a process and a data directory of its own. */
+/** A member that runs in its own process and data directory. */
 public final class ServerProcess implements AutoCloseable {
     private static final String READY_MESSAGE = "ready to serve client requests";
     private static final int TIMEOUT_SECONDS = 60;
@@ -34,7 +34,7 @@ public final class ServerProcess implements AutoCloseable {
     private final Process process;
     private final long startedNanos;
 
-    /** The name and ports of a member, which it keeps when it is started again. */
+    /** A member's name and ports, which stay the same across restarts. */
     public record Member(String name, int clientPort, int peerPort) {
         public String peerUrl() {
             return url(peerPort);
@@ -48,11 +48,11 @@ public final class ServerProcess implements AutoCloseable {
             return "http://127.0.0.1:" + port;
         }
 
-        /** Members on ports that are free now. */
+        /** Returns members with ports that are currently free. */
         public static List<Member> allocate(int count) {
             List<ServerSocket> sockets = new ArrayList<>();
             try {
-                // All are held at once, so that no port is given out twice.
+                // Keep all sockets open at once, so that no port is allocated twice.
                 for (int i = 0; i < 2 * count; i++) {
                     sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
                 }
@@ -71,11 +71,11 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a member on an empty folder, or on the data which an earlier process has left there.
+     * Starts a member on an empty directory or on the data of an earlier process.
      *
-     * @param commandPrefix words before the program's own, such as a tracer that runs it
-     * @param initialCluster the members to bootstrap with, in the form of the flag
-     * @param existing whether the cluster is there already and this member is new to it
+     * @param commandPrefix arguments that precede the server binary, such as a tracer
+     * @param initialCluster the value of {@code --initial-cluster}
+     * @param existing whether the member joins an existing cluster
      */
     ServerProcess(
             BenchmarkOptions.Server server,
@@ -103,13 +103,13 @@ public final class ServerProcess implements AutoCloseable {
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
         startedNanos = System.nanoTime();
         process = builder.start();
-        // When this tool is ended early, its servers are not left behind.
+        // Do not leak the server if the benchmark is interrupted.
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().unstarted(process::destroyForcibly));
         Thread.ofVirtual().start(this::readOutput);
     }
 
-    /** A cluster of one. */
+    /** Starts a single-member cluster. */
     public ServerProcess(
             BenchmarkOptions.Server server, List<String> flags, Member member, Path directory)
             throws IOException {
@@ -129,7 +129,7 @@ public final class ServerProcess implements AutoCloseable {
                 appendToLogTail(line);
                 if (line.contains(READY_MESSAGE)) ready.complete(null);
             }
-            ready.completeExceptionally(new IOException("the process ended"));
+            ready.completeExceptionally(new IOException("the process exited"));
         } catch (IOException e) {
             ready.completeExceptionally(e);
         }
@@ -144,18 +144,18 @@ public final class ServerProcess implements AutoCloseable {
         return String.join(System.lineSeparator(), logTail);
     }
 
-    /** Waits until clients are served. */
+    /** Waits until the member serves client requests. */
     public void awaitReady() throws IOException {
         try {
             ready.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(name + " does not serve:\n" + log(), e);
+            throw new IOException(name + " did not become ready:\n" + log(), e);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
     }
 
-    /** {@link System#nanoTime()} when the process was started. */
+    /** Returns the {@link System#nanoTime()} at which the process was started. */
     public long startedNanos() {
         return startedNanos;
     }
@@ -168,22 +168,22 @@ public final class ServerProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** What the member has forced to disk so far, from the page of its metrics. */
+    /** Returns the member's fsync counters from its metrics. */
     DiskCounters diskCounters() throws IOException {
         return DiskCounters.of(MetricsSnapshot.scrape(member.clientPort()));
     }
 
-    /** CPU time the process has used so far, user and system, in nanoseconds. */
+    /** Returns the user and system CPU time so far, in nanoseconds. */
     public long cpuNanos() throws IOException {
         return stats().cpuNanos();
     }
 
-    /** Resident memory in bytes. */
+    /** Returns the resident set size in bytes. */
     public long residentBytes() throws IOException {
         return stats().residentBytes();
     }
 
-    /** The most resident memory that there was, in bytes. */
+    /** Returns the peak resident set size in bytes. */
     long peakBytes() throws IOException {
         return stats().peakBytes();
     }
@@ -192,7 +192,7 @@ public final class ServerProcess implements AutoCloseable {
         return new ProcessStats(process.pid());
     }
 
-    /** Ends the process as a crash of it would, with no chance to tell anybody. */
+    /** Kills the process with SIGKILL and waits for it to exit. */
     public void kill() throws IOException {
         process.toHandle().destroyForcibly();
         try {
@@ -204,7 +204,8 @@ public final class ServerProcess implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        // Process.destroy() would close our end of its output, and SIGPIPE would end it first.
+        // Process.destroy() would close the output pipe, and SIGPIPE would preempt the graceful
+        // shutdown.
         process.toHandle().destroy();
         try {
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -6,19 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Latencies by the second in which their calls were due. Any thread may use it. */
+/** Latencies grouped by the second in which their requests were scheduled. Thread-safe. */
 public final class LatencyTimeline {
     private final long startNanos;
     private final List<Histogram> seconds = new ArrayList<>();
 
     /**
-     * @param startNanos {@link System#nanoTime()} at the beginning of second 0
+     * Creates an empty timeline.
+     *
+     * @param startNanos the {@link System#nanoTime()} at which second 0 starts
      */
     public LatencyTimeline(long startNanos) {
         this.startNanos = startNanos;
     }
 
-    /** The second that a time of {@link System#nanoTime()} lies in. */
+    /** Returns the second that contains a {@link System#nanoTime()} value. */
     public int secondOf(long nanos) {
         return (int) TimeUnit.NANOSECONDS.toSeconds(nanos - startNanos);
     }
@@ -29,19 +31,22 @@ public final class LatencyTimeline {
         seconds.get(second).record(Math.max(0, endNanos - dueNanos));
     }
 
-    /** All calls that were due in this second or later. */
+    /** Returns the latencies of the requests scheduled in this second or later. */
     public Histogram from(int second) {
         return between(second, Integer.MAX_VALUE);
     }
 
-    /** The same, before the second {@code end}. */
+    /**
+     * Returns the latencies of the requests scheduled from {@code second} (inclusive) to {@code
+     * end} (exclusive).
+     */
     public synchronized Histogram between(int second, int end) {
         Histogram merged = new Histogram();
         seconds.stream().limit(end).skip(second).forEach(merged::add);
         return merged;
     }
 
-    /** One moment for each second that had calls. */
+    /** Returns one sample for each second that had requests. */
     public synchronized List<ResultFile.Sample> samples() {
         List<ResultFile.Sample> samples = new ArrayList<>();
         for (int second = 0; second < seconds.size(); second++) {

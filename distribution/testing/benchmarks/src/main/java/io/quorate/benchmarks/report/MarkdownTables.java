@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Tables in Markdown from results: medians of all rounds, ratios with their spread. */
+/** Renders results as Markdown tables with the median of all rounds and the range of the ratios. */
 public final class MarkdownTables {
     /**
      * What a page has around what is made: {@code <!-- results: start -->} around a table, {@code
@@ -24,7 +24,7 @@ public final class MarkdownTables {
             Pattern.compile(
                     "(<!-- results: (\\S+) -->\n).*?(<!-- end of results -->)", Pattern.DOTALL);
 
-    /** Columns of the commands that drive a server with calls. */
+    /** Columns for the throughput scenarios. */
     private static final List<Report.Metric> COLUMNS =
             List.of(
                     Report.Metric.PER_SECOND,
@@ -33,7 +33,7 @@ public final class MarkdownTables {
                     Report.Metric.CPU,
                     Report.Metric.LOG_SYNCS);
 
-    /** Columns of {@code steady}, where the rate is given. */
+    /** Columns for the {@code steady} scenario, whose request rate is fixed. */
     private static final List<Report.Metric> STEADY_COLUMNS =
             List.of(
                     Report.Metric.P50,
@@ -42,7 +42,7 @@ public final class MarkdownTables {
                     Report.Metric.CPU,
                     Report.Metric.RSS);
 
-    /** Where a ratio stands beside, so that lines stay short. */
+    /** Metrics that get a ratio column. The others omit it to keep lines short. */
     private static final Set<Report.Metric> WITH_RATIO =
             Set.of(
                     Report.Metric.PER_SECOND,
@@ -85,7 +85,7 @@ public final class MarkdownTables {
         return matching.isEmpty() ? "" : table(matching);
     }
 
-    /** One table of several files of the same kind. */
+    /** Returns one table for several result files of the same scenario. */
     public static String table(List<ResultFile> files) {
         if (!files.getFirst().storageResults().isEmpty()) return storageTable(files);
         List<ResultFile.Row> rows =
@@ -114,7 +114,7 @@ public final class MarkdownTables {
         return out.append('\n').toString();
     }
 
-    /** A line for each work, grouped by its title, with the usual metrics beside each other. */
+    /** Returns a table with one row per operation and load profile, and columns for each metric. */
     private static String wideTable(
             List<ResultFile.Row> rows, List<String> servers, List<Report.Metric> metrics) {
         Map<String, Map<String, List<ResultFile.Row>>> rowsByOperation = new LinkedHashMap<>();
@@ -163,7 +163,7 @@ public final class MarkdownTables {
         return cells;
     }
 
-    /** A line for each metric. */
+    /** Returns a table with one row per metric. */
     private static String narrowTable(List<ResultFile.Row> rows, List<String> servers) {
         List<String> header = new ArrayList<>(List.of("work", "metric"));
         header.addAll(servers);
@@ -178,7 +178,7 @@ public final class MarkdownTables {
         return markdown(header, lines);
     }
 
-    /** A column for each file. */
+    /** Returns a table with one column per result file. */
     private static String storageTable(List<ResultFile> files) {
         List<String> header = new ArrayList<>(List.of(""));
         Set<String> names = new LinkedHashSet<>();
@@ -214,7 +214,7 @@ public final class MarkdownTables {
                 formatNumber(Collections.max(row.ratios())));
     }
 
-    /** With three digits that count, or all before the point. */
+    /** Formats a number with about three significant digits, without rounding the integer part. */
     static String formatNumber(double value) {
         double magnitude = Math.abs(value);
         String format = magnitude >= 100 ? "%,.0f" : magnitude >= 10 ? "%.1f" : "%.2f";

@@ -6,8 +6,8 @@ import java.io.PrintStream;
 import java.util.Locale;
 
 /**
- * A bar on the terminal that shows how much of the expected time is over; where there is no
- * terminal, a line for each part. Parts are begun by one thread.
+ * Shows progress against the estimated total time: a progress bar on a terminal, otherwise one line
+ * per step. Steps are started by a single thread.
  */
 public final class ProgressDisplay implements AutoCloseable {
     private static final int WIDTH = 30;
@@ -25,8 +25,10 @@ public final class ProgressDisplay implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param totalSeconds what all parts are expected to take
-     * @param budgetSeconds after which those that are left will be skipped
+     * Creates a progress display.
+     *
+     * @param totalSeconds the estimated duration of all steps
+     * @param budgetSeconds the time budget, after which the remaining steps are skipped
      */
     ProgressDisplay(
             PrintStream out, boolean interactive, double totalSeconds, double budgetSeconds) {
@@ -37,13 +39,13 @@ public final class ProgressDisplay implements AutoCloseable {
         if (interactive) Thread.ofVirtual().start(this::repaint);
     }
 
-    /** On standard error, where it does not mix with the results. */
+    /** Creates a progress display on standard error, where it does not mix with the results. */
     public static ProgressDisplay of(double totalSeconds, double budgetSeconds) {
         boolean interactive = System.console() != null && System.console().isTerminal();
         return new ProgressDisplay(System.err, interactive, totalSeconds, budgetSeconds);
     }
 
-    /** Ends the part before, and begins one that is expected to take so long. */
+    /** Finishes the previous step and starts one with the given estimated duration. */
     public synchronized void startStep(double seconds, String text) {
         doneSeconds += stepSeconds;
         stepSeconds = seconds;
@@ -53,7 +55,7 @@ public final class ProgressDisplay implements AutoCloseable {
         else out.println(line());
     }
 
-    /** Parts that will not be begun. */
+    /** Accounts for steps that will not run. */
     public synchronized void skip(double seconds) {
         doneSeconds += seconds;
     }
@@ -68,12 +70,12 @@ public final class ProgressDisplay implements AutoCloseable {
     }
 
     private void paint() {
-        // "Erase to the end of the line": the text before may have been longer.
+        // ANSI "erase to end of line", because the previous text may have been longer.
         out.print("\r" + line() + "\u001b[K");
         out.flush();
     }
 
-    /** The share that is over: a part that takes longer than expected stands still. */
+    /** Returns the completed fraction. It stops advancing while a step overruns its estimate. */
     private double fractionDone(long now) {
         double stepElapsed = Math.min(stepSeconds, (now - stepStartNanos) / 1e9);
         return Math.clamp((doneSeconds + stepElapsed) / Math.max(totalSeconds, 1e-9), 0, 1);

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Results of several rounds by server, work, setup and metric; with two servers, the ratios of the
- * first to the second, round by round, with their spread.
+ * Collects the results of several rounds by server, operation, load profile and metric. With two
+ * servers, it also computes the per-round ratios of the first to the second, and their range.
  */
 public final class Report {
     public enum Metric {
@@ -49,7 +49,7 @@ public final class Report {
             this.higherIsBetter = higherIsBetter;
         }
 
-        /** With its unit, as tables and files have it. */
+        /** Returns the label with its unit, as used in tables and result files. */
         String label() {
             return label;
         }
@@ -63,17 +63,17 @@ public final class Report {
         }
     }
 
-    /** What a row is about: the work, how it was done, and what was measured of it. */
+    /** Identifies a row by operation, load profile and metric. */
     record Row(String title, String setup, Metric metric) {
         String name() {
             return setup.isEmpty() ? title : title + ", " + setup;
         }
     }
 
-    /** Durations of all rounds of one server. */
+    /** Identifies the latency distribution of one server over all rounds. */
     record Curve(String title, String setup, String server) {}
 
-    /** The points of a curve: shares, up to all. */
+    /** The quantiles that are stored for a latency curve. */
     private static final double[] QUANTILES = {
         0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999, 0.9995, 0.9999, 1
     };
@@ -93,12 +93,15 @@ public final class Report {
                 .add(value);
     }
 
-    /** Whether anything of that server was measured. */
+    /** Returns whether any result has been added for the server. */
     public boolean hasResultsFor(String server) {
         return rows.values().stream().anyMatch(values -> values.containsKey(server));
     }
 
-    /** Adds the quantiles of one round, and all of it to the curve of all rounds. */
+    /**
+     * Adds the latency quantiles of one round, and merges the histogram into the curve of all
+     * rounds.
+     */
     public void addLatencies(String server, String title, String setup, Histogram latencies) {
         addQuantiles(server, title, setup, latencies);
         curves.computeIfAbsent(new Curve(title, setup, server), curve -> new Histogram())
@@ -112,7 +115,7 @@ public final class Report {
         add(server, title, setup, Metric.MAX, latencies.max() / 1e3);
     }
 
-    /** Keeps the latencies of puts over time, in the place of those of an earlier round. */
+    /** Stores a time series of put latencies, replacing that of an earlier round. */
     public void addTimeSeries(String server, String setup, List<ResultFile.Sample> samples) {
         timeSeries.removeIf(
                 series -> series.server().equals(server) && series.setup().equals(setup));
@@ -120,7 +123,7 @@ public final class Report {
         timeSeries.sort(Comparator.comparing(series -> servers.indexOf(series.server())));
     }
 
-    /** Medians with the smallest and the largest value, one row per metric. */
+    /** Returns a text table with the median, minimum and maximum of each metric. */
     public String table() {
         int width = rows.keySet().stream().mapToInt(row -> row.name().length()).max().orElse(1);
         String rowFormat = "%-" + (width + 2) + "s %-24s";
@@ -145,9 +148,9 @@ public final class Report {
     }
 
     /**
-     * The same for programs, with the latency curves; {@link ResultFile} reads it.
+     * Returns the results and latency curves as JSON, which {@link ResultFile} reads.
      *
-     * @param metadata what the numbers depend on, by name
+     * @param metadata the run's metadata, such as the command, machine and versions
      */
     public String json(Map<String, String> metadata) {
         StringBuilder out = new StringBuilder("{\n");
@@ -186,9 +189,11 @@ public final class Report {
         return out.append('}').toString();
     }
 
-    /** With up to four digits behind the point. */
+    /** Formats a number with up to four decimal places. */
     static String formatNumber(double value) {
-        if (!Double.isFinite(value)) throw new IllegalArgumentException("no number: " + value);
+        if (!Double.isFinite(value)) {
+            throw new IllegalArgumentException("not a finite number: " + value);
+        }
         return String.format(Locale.ROOT, "%.4f", value).replaceAll("\\.?0+$", "");
     }
 
@@ -230,7 +235,10 @@ public final class Report {
                 String.join(", ", samples));
     }
 
-    /** Round by round; empty with one server, or when one of them divides by nothing. */
+    /**
+     * Returns the per-round ratios, omitting rounds with a zero divisor. Empty if there is only one
+     * server.
+     */
     private List<Double> ratios(Map<String, List<Double>> values) {
         if (servers.size() < 2) return List.of();
         List<Double> first = values.getOrDefault(servers.get(0), List.of());

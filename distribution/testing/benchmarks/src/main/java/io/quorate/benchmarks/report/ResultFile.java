@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * One file of results, read back.
+ * A parsed JSON result file.
  *
- * @param name of the file, without its ending
- * @param metadata what the numbers depend on; empty for those of storage alone
- * @param storageResults of storage alone, by name; else empty
+ * @param name the file name without its extension
+ * @param metadata the run's metadata; empty for storage benchmarks
+ * @param storageResults the results of a storage benchmark by name; otherwise empty
  */
 public record ResultFile(
         String name,
@@ -26,10 +26,10 @@ public record ResultFile(
         List<TimeSeries> timeSeries,
         Map<String, Double> storageResults) {
     /**
-     * What was measured in all rounds.
+     * One metric over all rounds.
      *
-     * @param values by server
-     * @param ratios of the first server to the second, round by round
+     * @param values the per-round values by server
+     * @param ratios the per-round ratios of the first server to the second
      */
     public record Row(
             String title,
@@ -46,18 +46,18 @@ public record ResultFile(
         }
     }
 
-    /** A point: so many of all durations are no longer than this. */
+    /** The latency at one quantile. */
     public record Point(double quantile, double micros) {}
 
     public record Curve(String title, String setup, String server, List<Point> points) {}
 
-    /** The latencies of the puts that were due in one second since the start. */
+    /** Latency of the puts scheduled in one second of a run. */
     public record Sample(int second, double p50Micros, double p99Micros) {}
 
-    /** Latencies over time. */
+    /** Put latency over time. */
     public record TimeSeries(String setup, String server, List<Sample> samples) {}
 
-    /** All results of a folder, by name. */
+    /** Reads all result files in a directory, sorted by name. */
     public static List<ResultFile> readAll(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             List<ResultFile> resultFiles = new ArrayList<>();
@@ -73,7 +73,7 @@ public record ResultFile(
         try {
             return parse(name, Files.readString(file));
         } catch (IllegalArgumentException | ClassCastException | NullPointerException e) {
-            throw new IOException(file + " holds no results of this tool: " + e.getMessage(), e);
+            throw new IOException(file + " is not a benchmark result file: " + e.getMessage(), e);
         }
     }
 

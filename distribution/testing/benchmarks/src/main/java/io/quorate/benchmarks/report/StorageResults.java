@@ -7,16 +7,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Named figures of one run, in the order in which they were measured. */
+/** Named results of one storage benchmark run, in measurement order. */
 public final class StorageResults {
     private final Map<String, Double> values = new LinkedHashMap<>();
 
     /**
-     * @param name ends in its unit: {@code put rows/s}
+     * Adds a result.
+     *
+     * @param name ends with the unit, as in {@code put rows/s}
      */
     public void add(String name, double value) {
         values.put(name, value);
-        // At once: a run takes minutes.
+        // Print immediately, because a run takes minutes.
         System.err.println(format(name, value));
     }
 
@@ -26,7 +28,7 @@ public final class StorageResults {
         add(name + " max us", latencies.max() / 1e3);
     }
 
-    /** Count by time since {@code startNanos}. */
+    /** Adds {@code count} divided by the seconds elapsed since {@code startNanos}. */
     public void addRate(String name, long count, long startNanos) {
         add(name, count * 1e9 / (System.nanoTime() - startNanos));
     }

@@ -7,9 +7,12 @@ import io.quorate.benchmarks.report.Report;
 
 import java.io.IOException;
 
-/** Measures the servers in turn, round after round, so that what changes in time meets all. */
+/**
+ * Runs a scenario against each server in alternating rounds, so that drift in machine performance
+ * affects all servers equally.
+ */
 public final class BenchmarkRunner {
-    /** One server in one round, in processes of its own. */
+    /** Measures one server for one round, in new processes. */
     @FunctionalInterface
     public interface Scenario {
         void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
@@ -43,14 +46,14 @@ public final class BenchmarkRunner {
         return report;
     }
 
-    /** Whether one more round as long as the mean of those before fits into the budget. */
+    /** Returns whether another round of average length fits in the time budget. */
     private static boolean fitsInBudget(int rounds, long nanos, BenchmarkOptions options) {
         return options.budget()
                 .map(budget -> nanos + nanos / rounds <= budget.toNanos())
                 .orElse(true);
     }
 
-    /** What is started for each command. */
+    /** Returns the scenario that implements a command. */
     public static Scenario scenarioFor(BenchmarkOptions.Mode mode) {
         return switch (mode) {
             case LOAD, JSON -> LoadScenarios::measure;

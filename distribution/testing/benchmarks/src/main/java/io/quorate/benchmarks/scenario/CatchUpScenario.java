@@ -21,8 +21,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long an empty member, added to a cluster of one with many keys, takes from exec until it
- * serves all of them; then the hashes of both must agree.
+ * Measures how long an empty member takes to catch up with a single-member cluster that holds many
+ * keys: from process start until it serves the latest revision. Then verifies that both members
+ * have the same KV hash.
  */
 final class CatchUpScenario {
     private static final long POLL_MILLIS = 5;
@@ -61,7 +62,9 @@ final class CatchUpScenario {
     private static void awaitRevision(ServerProcess follower, long revision) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(TIMEOUT_MINUTES);
         while (System.nanoTime() - deadline < 0) {
-            if (!follower.isAlive()) follower.awaitReady(); // which throws, with its last lines
+            if (!follower.isAlive()) {
+                follower.awaitReady(); // throws, with the end of the member's log
+            }
             try (GrpcConnections connections = new GrpcConnections(follower.clientPort(), 1)) {
                 while (Rpcs.revision(connections.channelFor(0), true) < revision) {
                     Sleep.millis(POLL_MILLIS);
@@ -71,7 +74,8 @@ final class CatchUpScenario {
                 Sleep.millis(POLL_MILLIS);
             }
         }
-        throw new IOException("not caught up in " + TIMEOUT_MINUTES + " minutes");
+        throw new IOException(
+                "the follower did not catch up within " + TIMEOUT_MINUTES + " minutes");
     }
 
     private static void compareHashes(GrpcConnections leader, ServerProcess follower, long revision)
@@ -80,7 +84,8 @@ final class CatchUpScenario {
             long expected = hash(leader, revision);
             long actual = hash(followerConnections, revision);
             if (expected != actual) {
-                throw new IOException("the follower has hash " + actual + ", not " + expected);
+                throw new IOException(
+                        "hash mismatch: the follower has " + actual + ", the leader " + expected);
             }
         }
     }

@@ -15,9 +15,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Linearizable reads, and puts beside them, while the disk stalls: a tracer holds every so many-th
- * fsync and fdatasync of each of the server's threads for a second. That the puts were stalled
- * shows that there were such seconds.
+ * Measures linearizable reads and concurrent puts while the disk stalls. {@code strace} delays
+ * every 100th fsync or fdatasync of each server thread by one second. The put latencies prove that
+ * stalls occurred.
  */
 final class DiskStallScenario {
     private static final int WRITER_CLIENTS = 4;
@@ -64,19 +64,22 @@ final class DiskStallScenario {
                     name, "range, the disk stalls", profile.title(), Report.Metric.GAP, gap / 1e6);
             report.addLatencies(name, "put, the disk stalls", writerProfile.title(), putLatencies);
             if (putLatencies.max() < STALL_MICROS * 1_000L) {
-                throw new IOException("no put of " + name + " was stalled; try --duration 30");
+                throw new IOException("no put to " + name + " was stalled; try --duration 30");
             }
         }
     }
 
-    /** Runs the server so that only the two calls are trapped; all others cost what they do. */
+    /**
+     * Returns a command prefix that traps only fsync and fdatasync, so other system calls run at
+     * full speed.
+     */
     private static List<String> straceCommand() throws IOException {
         requireStrace();
         String syncs = "fsync,fdatasync";
         String inject = "inject=" + syncs + ":delay_enter=" + STALL_MICROS;
         return List.of(
                 "strace",
-                "-D", // The server stays the child of this process, the tracer is a grandchild.
+                "-D", // Keeps the server a child of this process; strace becomes a grandchild.
                 "-f",
                 "--seccomp-bpf",
                 "-qq",

@@ -21,10 +21,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * How long clients of the other members are without a leader when its process is killed: from the
- * kill to the first acknowledged put, and to the first linearizable read, of those that were sent
- * after the process was gone. One of each is sent to each member every ten milliseconds; calls that
- * fail meanwhile do not matter.
+ * Measures failover time as seen by clients of the surviving members: from killing the leader to
+ * the first acknowledged put and the first linearizable read that were sent after the process
+ * exited.
+ *
+ * <p>Each survivor gets one put and one read every 10 ms. Failed requests are ignored.
  */
 final class FailoverScenario {
     private static final ByteString KEY = ByteString.copyFromUtf8("failover");
@@ -42,7 +43,7 @@ final class FailoverScenario {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (int kill = 0; kill < options.kills(); kill++) {
                 int leader = cluster.awaitLeader();
-                // Everybody knows the leader, and the member of the round before has caught up.
+                // Lets all members learn the leader, and the previously killed member catch up.
                 Sleep.millis(options.warmUp().toMillis());
                 Outage outage = killLeader(cluster, leader, options.members());
                 report.add(
@@ -62,7 +63,7 @@ final class FailoverScenario {
         }
     }
 
-    /** From the kill to the first answers. */
+    /** Time from the kill to the first successful put and read. */
     private record Outage(long putNanos, long readNanos) {}
 
     private static Outage killLeader(ServerCluster cluster, int leader, int members)
@@ -81,7 +82,7 @@ final class FailoverScenario {
             CompletableFuture<Long> read = new CompletableFuture<>();
             for (long probe = 0; !put.isDone() || !read.isDone(); probe++) {
                 if (probe * PROBE_INTERVAL_MILLIS > TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS)) {
-                    throw new IOException("no leader for " + TIMEOUT_SECONDS + " s");
+                    throw new IOException("no leader was elected within " + TIMEOUT_SECONDS + " s");
                 }
                 for (int i = 0; i < ports.size(); i++) {
                     probe(survivors.channelFor(i), start, put, read);

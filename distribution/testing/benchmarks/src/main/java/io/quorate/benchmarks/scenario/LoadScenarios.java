@@ -17,21 +17,25 @@ import io.quorate.benchmarks.workload.Workload;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Starts a server on a fresh data directory, and drives it. */
+/**
+ * Throughput and latency scenarios. Each starts a cluster on fresh data directories and puts load
+ * on it.
+ */
 final class LoadScenarios {
-    /** A run that goes by the number of calls has no other end. */
+    /** Duration of a run that is limited by {@code --total} instead of time. */
     private static final Duration UNLIMITED = Duration.ofDays(1);
 
     private LoadScenarios() {}
 
-    /** Every workload in every setup, one after the other against the same processes. */
+    /** Measures every workload with every load profile, sequentially against the same cluster. */
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (LoadProfile profile : options.profiles()) {
                 try (GrpcConnections connections =
                         cluster.connect(options, profile.connections())) {
-                    // So that reads find something, whatever is measured before.
+                    // Populate first, so that reads find their keys regardless of the order of the
+                    // workloads.
                     Rpcs.populate(connections, profile, profile.keys());
                     for (Workload.Kind kind : options.workloads()) {
                         measure(options, kind, kind.title(), profile, cluster, connections)
@@ -47,7 +51,10 @@ final class LoadScenarios {
         }
     }
 
-    /** The same calls as JSON, with a connection of HTTP/1.1 for each client. */
+    /**
+     * Measures the same workloads through the JSON gateway, with one HTTP/1.1 connection per
+     * client.
+     */
     private static void measureJson(
             BenchmarkOptions options,
             BenchmarkOptions.Server server,
@@ -79,7 +86,7 @@ final class LoadScenarios {
         return Measurement.take(load, options.warmUp(), duration, cluster);
     }
 
-    /** Puts, of which only what is forced to disk is told. */
+    /** Measures puts and reports only throughput and fsync counts. */
     static void fsyncs(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
@@ -101,7 +108,7 @@ final class LoadScenarios {
         }
     }
 
-    /** Fan-out to each number of watchers, with connections of their own. */
+    /** Measures watch fan-out for each watcher count, on new connections. */
     static void watch(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
@@ -122,7 +129,7 @@ final class LoadScenarios {
         }
     }
 
-    /** Puts and gets of the v2 API; each client has a connection. */
+    /** Measures v2 API puts and gets, with one connection per client. */
     static void v2(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {

@@ -19,16 +19,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Puts without and under the upkeep of a large store: throughput, latencies, and the longest time
- * in which no client had an answer.
+ * Measures puts before and during a maintenance operation on a large store: throughput, latency,
+ * and the longest gap between responses.
  */
 final class MaintenanceScenario implements BenchmarkRunner.Scenario {
-    /** Compaction of a history that has ten revisions of each key. */
+    /** Compacts a history with ten revisions per key. */
     static final MaintenanceScenario COMPACTION =
             new MaintenanceScenario(
                     "compaction", 10, Rpcs.COMPACT, MaintenanceScenario::compactAllRequest);
 
-    /** Defragmentation of a store that has one revision of each key. */
+    /** Defragments a store with one revision per key. */
     static final MaintenanceScenario DEFRAGMENTATION =
             new MaintenanceScenario(
                     "defragmentation", 1, Rpcs.DEFRAGMENT, connections -> new byte[0]);
@@ -103,7 +103,7 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
                 Workload.Kind.PUT.create(profile), "put", profile, connections, 0);
     }
 
-    /** How long it took, in milliseconds. */
+    /** Runs the maintenance operation and returns its duration in milliseconds. */
     double run(GrpcConnections connections) {
         byte[] message = requestFactory.apply(connections);
         long start = System.nanoTime();

@@ -15,15 +15,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * What one load gave.
+ * The result of one measurement window.
  *
- * @param rejected calls that the server refused for now
- * @param closedLoopClients callers that waited for their answer before they asked again
- * @param nanos length of the measured window
- * @param details other durations, by title
- * @param cpuNanos CPU time of the server in the window, all members together
- * @param rssBytes resident memory at its end
- * @param disk what was forced to disk in the window
+ * @param rejected the number of requests that the server rejected as overload
+ * @param closedLoopClients the number of clients that wait for a response before sending again
+ * @param nanos the length of the window
+ * @param details additional latency series by title
+ * @param cpuNanos CPU time of all members during the window
+ * @param rssBytes resident memory of all members at the end of the window
+ * @param disk fsync counts during the window
  */
 record Measurement(
         Histogram latencies,
@@ -34,7 +34,7 @@ record Measurement(
         long cpuNanos,
         long rssBytes,
         DiskCounters disk) {
-    /** Lets a load warm up, and measures it for a while. */
+    /** Warms up a running load, measures it for {@code duration}, and stops it. */
     static Measurement take(
             LoadGenerator load, Duration warmUp, Duration duration, ServerCluster cluster)
             throws IOException {
@@ -60,15 +60,17 @@ record Measurement(
                 disk);
     }
 
-    /** Lets a load go on; ends at once when a call fails. */
+    /**
+     * Lets a load run for the given time or until it finishes. Throws as soon as a request fails.
+     */
     static void runFor(LoadGenerator load, Duration duration) throws IOException {
         try {
             CompletableFuture.anyOf(load.failed(), load.finished())
                     .get(duration.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException expected) {
-            // Nothing has failed.
+            // The time elapsed without a failure.
         } catch (ExecutionException e) {
-            throw new IOException("a call failed: " + e.getCause().getMessage(), e.getCause());
+            throw new IOException("a request failed: " + e.getCause().getMessage(), e.getCause());
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
@@ -96,7 +98,7 @@ record Measurement(
         details.forEach((name, histogram) -> report.addLatencies(server, name, setup, histogram));
     }
 
-    /** Only the calls and what they forced to disk. */
+    /** Adds only the throughput and the fsync counts to the report. */
     void addThroughputAndSyncs(Report report, String server, String title, String setup) {
         report.add(server, title, setup, Report.Metric.PER_SECOND, perSecond());
         addDisk(report, server, title, setup);

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Puts of some clients by themselves, and beside a neighbour that sends ten times what it may. The
- * limit is given as a variable, for which a server without limits has a warning alone.
+ * Measures puts with and without a noisy neighbour that sends ten times its rate limit. The limit
+ * is set through an environment variable, so a server without rate limits only logs a warning.
  */
 final class NoisyNeighbourScenario {
     private static final String PREFIX = "/neighbour/";
@@ -32,7 +32,10 @@ final class NoisyNeighbourScenario {
 
     private NoisyNeighbourScenario() {}
 
-    /** Short windows in turn, so that what else the machine does meets both. */
+    /**
+     * Alternates short windows, so that background activity on the machine affects both cases
+     * equally.
+     */
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         LoadProfile profile = options.profile();

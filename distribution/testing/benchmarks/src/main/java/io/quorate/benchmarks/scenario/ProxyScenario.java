@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Watchers of many keys behind {@code grpc-proxy}: each server's own proxy, all before a member of
- * the first server. CPU and memory are those of the proxy alone.
+ * Measures watch fan-out on many keys through each server's {@code grpc-proxy}, always in front of
+ * a member of the first server. CPU time and memory are those of the proxy only.
  */
 final class ProxyScenario implements AutoCloseable {
     private static final String READY_MESSAGE = "started gRPC proxy";
@@ -48,7 +48,7 @@ final class ProxyScenario implements AutoCloseable {
                                 "--advertise-client-url=127.0.0.1:" + port)
                         .redirectErrorStream(true)
                         .start();
-        // When this tool is ended early, its proxies are not left behind.
+        // Do not leak the proxy if the benchmark is interrupted.
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().unstarted(process::destroyForcibly));
         Thread.ofVirtual().start(this::readOutput);
@@ -123,7 +123,7 @@ final class ProxyScenario implements AutoCloseable {
                     ready.complete(null);
                 }
             }
-            ready.completeExceptionally(new IOException("the process ended"));
+            ready.completeExceptionally(new IOException("the process exited"));
         } catch (IOException e) {
             ready.completeExceptionally(e);
         }
@@ -133,7 +133,7 @@ final class ProxyScenario implements AutoCloseable {
         try {
             ready.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("the proxy does not serve", e);
+            throw new IOException("the proxy did not become ready", e);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

@@ -14,7 +14,7 @@ import io.quorate.benchmarks.report.Report;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
-/** How fast a member streams its whole database to a client, once and again. */
+/** Measures how fast a member streams snapshots to a client. */
 final class SnapshotScenario {
     private SnapshotScenario() {}
 
@@ -59,7 +59,10 @@ final class SnapshotScenario {
         }
     }
 
-    /** Bytes of one snapshot, with its checksum and the framing of its parts. */
+    /**
+     * Downloads one snapshot and returns the bytes received, including the checksum and protobuf
+     * framing.
+     */
     static long download(GrpcConnections connections) {
         CompletableFuture<Long> size = new CompletableFuture<>();
         ClientCalls.asyncServerStreamingCall(

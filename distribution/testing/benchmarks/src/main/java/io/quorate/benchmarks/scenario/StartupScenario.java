@@ -19,8 +19,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures the time from exec to the first answered linearizable Range, and the memory of a server
- * that nobody asks anything: on an empty folder, again on the data left there, and with keys.
+ * Measures the time from process start to the first linearizable Range response, and idle memory:
+ * on an empty data directory, after a restart, and with keys.
  */
 final class StartupScenario {
     private static final long POLL_MICROS = 500;
@@ -46,7 +46,7 @@ final class StartupScenario {
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         if (!report.hasResultsFor(server.name())) {
-            // Warms up this tool and the file cache, and is not kept.
+            // A discarded run warms up this tool and the page cache.
             Report discarded = new Report(options.serverNames());
             withTempDirectory(
                     options,
@@ -83,8 +83,10 @@ final class StartupScenario {
     }
 
     /**
-     * @param idleSamples how often memory is read after a time without calls
-     * @param keys put before the process ends
+     * Starts the server once and records its start-up time.
+     *
+     * @param idleSamples positive to also record idle memory
+     * @param keys the number of keys to put before stopping the server
      */
     private void measureStart(String title, String setup, int idleSamples, int keys)
             throws IOException {
@@ -133,6 +135,8 @@ final class StartupScenario {
         byte[] response =
                 ClientCalls.blockingUnaryCall(
                         connections.channelFor(0), Rpcs.RANGE, CallOptions.DEFAULT, request);
-        if (response.length == 0) throw new IllegalStateException("an answer without a header");
+        if (response.length == 0) {
+            throw new IllegalStateException("the Range response has no header");
+        }
     }
 }

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clusters of which little is asked: a {@link SteadyLoadGenerator} after starts and restarts, or
- * nothing.
+ * Scenarios under light load: a {@link SteadyLoadGenerator} after start-up, during a rolling
+ * restart or during maintenance, and an idle cluster.
  */
 final class SteadyLoadScenarios {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -26,7 +26,7 @@ final class SteadyLoadScenarios {
 
     private SteadyLoadScenarios() {}
 
-    /** Starts a cluster for each rate. The warm-up counts from the start of its first process. */
+    /** Starts a new cluster for each rate. The warm-up begins when the first process starts. */
     static void afterStartup(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
@@ -44,7 +44,7 @@ final class SteadyLoadScenarios {
                     throw new IOException(
                             server.name()
                                     + " failed "
-                                    + LoadProfile.pluralize(load.retries(), "call"));
+                                    + LoadProfile.pluralize(load.retries(), "request"));
                 }
                 int firstSecond = (int) options.warmUp().toSeconds();
                 String name = server.name();
@@ -70,7 +70,7 @@ final class SteadyLoadScenarios {
         }
     }
 
-    /** Stops and starts one member after the other, and counts from the first stop on. */
+    /** Restarts the members one at a time, and measures from the first stop onward. */
     static void rollingRestart(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
@@ -117,9 +117,9 @@ final class SteadyLoadScenarios {
     }
 
     /**
-     * Fetches a snapshot from the leader after a third of the time, and compacts after two. In an
-     * open loop no gap between answers is longer than the longest call, but for the pause between
-     * two calls.
+     * Downloads a snapshot from the leader after one third of the duration, and compacts after two
+     * thirds. In an open loop, the maximum latency plus the send interval bounds the longest gap
+     * between responses.
      */
     static void duringMaintenance(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
@@ -164,7 +164,7 @@ final class SteadyLoadScenarios {
         }
     }
 
-    /** Seconds of a timeline, without the one called end. */
+    /** A range of seconds in a timeline; {@code end} is exclusive. */
     private record Span(String name, int first, int end) {}
 
     private static Span during(
@@ -175,7 +175,7 @@ final class SteadyLoadScenarios {
         return new Span(name, first, load.puts.secondOf(System.nanoTime()) + 1);
     }
 
-    /** Measures what members take that nobody calls. */
+    /** Measures the CPU time and memory of members without clients. */
     static void idle(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {

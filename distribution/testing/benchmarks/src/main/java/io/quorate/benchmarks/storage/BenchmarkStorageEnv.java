@@ -26,8 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A storage plugin, opened on real files as the server opens it. What it reports outside a call
- * ends the run with {@link #close}: such figures are nobody's.
+ * Opens a storage plugin on real files, as the server does.
+ *
+ * <p>If the plugin reports a background failure, {@link #close} throws, because the results of that
+ * run are invalid.
  */
 public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
     private final StorageProvider provider;
@@ -41,8 +43,10 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
     private final AtomicReference<StorageException> backgroundFailure = new AtomicReference<>();
 
     /**
-     * @param settings of the plugin
-     * @param directory for its files, there already
+     * Creates an environment for a plugin.
+     *
+     * @param settings the plugin's settings
+     * @param directory an existing directory for the plugin's files
      */
     public BenchmarkStorageEnv(
             StorageProvider provider, Map<String, String> settings, Path directory) {
@@ -51,7 +55,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
         this.directory = directory;
     }
 
-    /** The plugin of this name, among those that are on the module path. */
+    /** Creates an environment for the plugin with this name on the module path. */
     static BenchmarkStorageEnv forPlugin(
             String name, Map<String, String> settings, Path directory) {
         List<StorageProvider> providers =
@@ -64,7 +68,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
                         .findAny()
                         .orElseThrow(() ->
                                 new IllegalArgumentException(
-                                        "no storage plugin \""
+                                        "unknown storage plugin \""
                                                 + name
                                                 + "\"; found: "
                                                 + names(providers)));
@@ -86,7 +90,10 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
         return provider.openLog(this);
     }
 
-    /** Bytes of all files of a folder; some may go meanwhile. */
+    /**
+     * Returns the total size in bytes of the files under a directory, ignoring files deleted
+     * concurrently.
+     */
     static long directorySize(Path directory) {
         try (Stream<Path> paths = Files.list(directory)) {
             long sum = 0;
@@ -135,9 +142,9 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
     }
 
     /**
-     * After the stores are closed: ends the background work.
+     * Waits for background tasks to finish. Call it after the stores are closed.
      *
-     * @throws IllegalStateException when a store reported a failure outside a call
+     * @throws IllegalStateException if a store reported a background failure
      */
     @Override
     public void close() {
@@ -145,7 +152,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
         StorageException failure = backgroundFailure.get();
         if (failure != null) {
             throw new IllegalStateException(
-                    "the storage failed meanwhile, so nothing was measured: "
+                    "storage failed in the background, so the results are invalid: "
                             + failure.getMessage(),
                     failure);
         }
@@ -157,12 +164,12 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
         if (timing != Timing.STATE_COMMIT) logNanos.add(nanos);
     }
 
-    /** Nanoseconds that the log spent in write and fsync so far. */
+    /** Returns the total time that the log has spent in write and fsync, in nanoseconds. */
     long logNanos() {
         return logNanos.sum();
     }
 
-    /** How often the log was forced to the disk so far. */
+    /** Returns the number of log fsyncs so far. */
     long logSyncs() {
         return logSyncs.sum();
     }

@@ -29,16 +29,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * A whole member with many keys: puts, gets, ranges, deletion of nine keys of ten, compaction while
- * clients go on, defragmentation, and how long it takes to serve again on that data.
+ * Benchmarks a whole member with many keys: puts, gets, ranges, deleting 90% of the keys,
+ * compaction under load, defragmentation, and restart time on the resulting data.
  */
 public final class MemberBenchmark {
     private static final int CONNECTIONS = 8;
     private static final int RANGE_KEYS = 1_000;
-    private static final int KEYS_PER_DELETE = 90; // of a hundred neighbours
+    private static final int KEYS_PER_DELETE = 90; // out of every 100 consecutive keys
     private static final int MAX_READS = 200_000;
 
-    /** 2,000 puts a second. */
+    /** One burst every 250 ms gives 2,000 puts per second. */
     private static final int PUTS_PER_BURST = 500;
 
     private static final long BURST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -106,7 +106,7 @@ public final class MemberBenchmark {
                         options.server()
                                 .orElseThrow(() ->
                                         new IllegalArgumentException(
-                                                "member needs --server NAME=FILE")),
+                                                "the member command requires --server NAME=FILE")),
                         List.of("--quota-backend-bytes=34359738368"),
                         member,
                         directory);
@@ -160,9 +160,8 @@ public final class MemberBenchmark {
     }
 
     /**
-     * Puts of a few clients before and during a physical compaction to the current revision, at a
-     * pace that every server keeps. What they wrote meanwhile is compacted in the end, so that all
-     * servers are left with the same keys.
+     * Measures put latency before and during a physical compaction to the current revision, at a
+     * rate that every server can sustain. A final compaction leaves all servers with the same data.
      */
     private void measureCompaction(GrpcConnections connections) {
         results.addMicros("put before compaction", puts(connections, 20_000));

@@ -21,25 +21,25 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A Raft log alone, beside the least that the machine needs for the same bytes: pwrite and
- * fdatasync in C, into zeros. Both take turns in every round, as the disk's speed changes by the
- * minute.
+ * Benchmarks a Raft log against a baseline: a C program that writes the same number of bytes to a
+ * zero-filled file with pwrite and fdatasync. The two alternate in every round, because disk speed
+ * varies from minute to minute.
  */
 public final class RaftLogBenchmark {
     private static final int[] BATCH_SIZES = {1, 10, 100};
 
-    /** Appends under way at any time, and the entries of each; the raft loop appends batches. */
+    /** Pairs of appends in flight and entries per append. The Raft loop appends in batches. */
     private static final int[][] GROUP_COMMIT_CASES = {
         {1, 1}, {10, 1}, {100, 1}, {1000, 1}, {4, 25}, {4, 250}, {10, 100}
     };
 
-    /** Few, so that both have the same disk in a round, whatever else happens on the machine. */
+    /** Small, so that the log and the baseline see the same disk conditions within a round. */
     private static final int APPENDS_PER_ROUND = 200;
 
     private static final int GROUP_COMMIT_APPENDS = 1_500;
     private static final int RETAINED_ENTRIES = 20_000;
 
-    /** About what a record of ours has beside its payload. */
+    /** Approximate size of a WAL record without its payload. */
     private static final int RECORD_OVERHEAD_BYTES = 36;
 
     private final StorageOptions options;
@@ -85,8 +85,12 @@ public final class RaftLogBenchmark {
         log.append(entries(1, 1), new HardState(1, 0, 0)).join();
         results.addMillis("open and first append ms", start);
         appendSequentially(
-                log, 100, GROUP_COMMIT_APPENDS); // the compilers, and segments of full size
-        if (baseline.isPresent()) runBaseline(baseline.get(), directory, 1); // makes its file
+                log,
+                100,
+                GROUP_COMMIT_APPENDS); // warms up the JIT compiler and grows segments to full size
+        if (baseline.isPresent()) {
+            runBaseline(baseline.get(), directory, 1); // creates the baseline's file
+        }
         for (int batch : BATCH_SIZES) {
             List<Double> ratios = new ArrayList<>();
             long best = Long.MAX_VALUE;
@@ -111,7 +115,10 @@ public final class RaftLogBenchmark {
         log.close();
     }
 
-    /** The median time of an append that waits for its fsync. */
+    /**
+     * Appends one batch at a time, waiting for each fsync, and returns the median latency in
+     * nanoseconds.
+     */
     private long appendSequentially(RaftLog log, int batch, int count) {
         Histogram latencies = new Histogram();
         for (int i = 0; i < count; i++) {
@@ -125,9 +132,8 @@ public final class RaftLogBenchmark {
     }
 
     /**
-     * So many proposals under way at any time, each an append of its own: what group commit makes
-     * of it. A force of ours, with all that lies between two of them, stands beside pwrite and
-     * fdatasync of as many bytes in C.
+     * Measures group commit with a fixed number of appends in flight. Compares the mean time per
+     * fsync cycle with the baseline's pwrite and fdatasync of the same number of bytes.
      */
     private void measureGroupCommit(
             BenchmarkStorageEnv storage,
@@ -144,7 +150,8 @@ public final class RaftLogBenchmark {
         int appends = GROUP_COMMIT_APPENDS * Math.min(proposers, 40) / batch + 200;
         int count = appends * batch;
         for (int round = 0; round < options.rounds(); round++) {
-            // Made before: on two cores the log would pay for the garbage of its caller.
+            // Allocated in advance: on two cores, collecting the caller's garbage would slow down
+            // the log.
             List<List<LogEntry>> batches = batches(log.lastIndex() + 1, appends, batch);
             long syncsBefore = storage.logSyncs();
             long nanosBefore = storage.logNanos();
@@ -217,7 +224,8 @@ public final class RaftLogBenchmark {
                             .start();
             if (compiler.waitFor() == 0) return Optional.of(executable);
         } catch (IOException e) {
-            System.err.println("no C compiler (" + e.getMessage() + "): without the floor");
+            System.err.println(
+                    "no C compiler found (" + e.getMessage() + "); skipping the baseline");
         }
         return Optional.empty();
     }
@@ -237,7 +245,7 @@ public final class RaftLogBenchmark {
         try (var lines = process.inputReader(StandardCharsets.US_ASCII)) {
             lines.lines().forEach(line -> latencies.record(Long.parseLong(line)));
         }
-        if (process.waitFor() != 0) throw new IOException("the C floor failed");
+        if (process.waitFor() != 0) throw new IOException("the C baseline program failed");
         return latencies;
     }
 }

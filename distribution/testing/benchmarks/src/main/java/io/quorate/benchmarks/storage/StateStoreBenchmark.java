@@ -20,16 +20,16 @@ import java.util.Random;
 import java.util.SplittableRandom;
 
 /**
- * A state store alone, with what a multi-version store does to it: keys are revisions of 17 bytes
- * that only grow, values do not compress, a commit has many rows, every tenth is forced; then a
- * compaction removes nine rows of ten, while others are read and written.
+ * Benchmarks a state store in isolation with an MVCC access pattern: monotonically increasing
+ * 17-byte revision keys, incompressible values, large batches, and an fsync on every tenth commit.
+ * A compaction then deletes 90% of the records during concurrent reads and writes.
  */
 public final class StateStoreBenchmark {
     private static final Keyspace KEYSPACE = new Keyspace(0, "key");
     private static final int COMMITS_PER_SYNC = 10;
     private static final int RANGE_RECORDS = 1_000;
     private static final long READ_NANOS = 10_000_000_000L;
-    private static final int RETAIN_ONE_IN = 10; // one row of so many survives the compaction
+    private static final int RETAIN_ONE_IN = 10; // one in this many records survives the compaction
 
     private final StorageOptions options;
     private final StorageResults results = new StorageResults();
@@ -138,7 +138,7 @@ public final class StateStoreBenchmark {
 
     private void verifyValue(int i, byte[] actual) {
         if (actual == null || ByteBuffer.wrap(actual).getLong() != i) {
-            throw new AssertionError("row " + i + " is not what was put");
+            throw new AssertionError("record " + i + " has the wrong value");
         }
     }
 
@@ -169,12 +169,13 @@ public final class StateStoreBenchmark {
                 bytes += cursor.key().length + (readValues ? cursor.value().length : 0);
             }
         }
-        if (bytes < records) throw new AssertionError("rows without keys");
+        if (bytes < records) throw new AssertionError("the scan returned records with empty keys");
         return records;
     }
 
     /**
-     * Deletes nine rows of ten in commits that put new rows too, while a reader gets what stays.
+     * Deletes 90% of the records in batches that also add new ones, while another thread reads the
+     * survivors.
      */
     private void measureCompaction(StateStore store) {
         Reader reader = new Reader(store);
@@ -245,7 +246,7 @@ public final class StateStoreBenchmark {
     private byte[] value(int i) {
         byte[] record = new byte[options.valueBytes()];
         System.arraycopy(value, i % 8, record, 0, record.length);
-        // Different everywhere, so that nothing compresses across rows.
+        // Unique content per record prevents compression across records.
         SplittableRandom valueRandom = new SplittableRandom(i);
         for (int offset = 8; offset + 8 <= record.length; offset += 8) {
             ByteBuffer.wrap(record).putLong(offset, valueRandom.nextLong());

@@ -1,9 +1,9 @@
 package io.quorate.benchmarks.timing;
 
 /**
- * When the calls of an open loop are due: evenly spaced, without drift.
+ * Evenly spaced, drift-free send times for an open loop.
  *
- * @param perSecond above 0
+ * @param perSecond the request rate; positive
  */
 public record OpenLoopSchedule(double perSecond, long startNanos) {
     public long dueNanos(long sequence) {

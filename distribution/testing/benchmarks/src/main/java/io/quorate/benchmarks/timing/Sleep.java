@@ -2,7 +2,7 @@ package io.quorate.benchmarks.timing;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** Waiting for time to pass, which is what some measurements consist of. */
+/** Uninterruptible sleeps for scenarios that depend on elapsed time. */
 public final class Sleep {
     private Sleep() {}
 
@@ -10,7 +10,7 @@ public final class Sleep {
         until(System.nanoTime() + millis * 1_000_000);
     }
 
-    /** Until {@link System#nanoTime()} is that late. */
+    /** Sleeps until {@link System#nanoTime()} reaches {@code nanos}. */
     public static void until(long nanos) {
         for (long remaining = nanos - System.nanoTime();
                 remaining > 0;

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** Clients that renew leases, one renewal under way in each client's stream. */
+/** Generates lease keep-alives. Each client has its own stream with one renewal in flight. */
 public final class KeepAliveGenerator implements LoadGenerator {
-    /** None of them ends during a run. */
+    /** Long enough that no lease expires during a run. */
     private static final long TTL_SECONDS = 3_600;
 
     private static final int GRANT_CONCURRENCY = 64;

@@ -30,20 +30,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * What an API server of Kubernetes asks: updates of objects as transactions that compare the
- * modification revision and read the object when it is another one, reads of single objects, lists
- * of a namespace page by page, and a watch of all objects.
+ * Simulates a Kubernetes API server: compare-and-swap updates on the mod revision that read the
+ * object on a mismatch, single-object reads, paginated namespace lists, and one watch on all
+ * objects.
  *
- * <p>Of a hundred calls 65 are updates, 33 reads and 2 lists of up to 500 objects. Each client
- * updates objects of its own, so that nearly all updates succeed; the first of each object fails,
- * which tells its revision. Events are counted from the sending of their update.
+ * <p>The mix is 65% updates, 33% reads and 2% lists of up to 500 objects. Each client updates its
+ * own objects, so almost all updates succeed; the first update of each object fails and returns its
+ * revision. Event latency is measured from the time the update was sent.
  */
 final class KubernetesWorkload implements Workload {
     private static final String PREFIX = "/registry/pods/";
     private static final int NAMESPACES = 10;
     private static final int PAGE_SIZE = 500;
-    private static final int UPDATE_PERCENT = 65; // percent
-    private static final int READ_PERCENT = 33; // percent
+    private static final int UPDATE_PERCENT = 65;
+    private static final int READ_PERCENT = 33;
 
     private final LoadProfile profile;
     private final AtomicLongArray revisions;

@@ -5,40 +5,43 @@ import io.quorate.benchmarks.timing.Histogram;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** A load under way. */
+/** A running source of load. */
 public interface LoadGenerator {
-    /** From now on what comes is counted. */
+    /** Starts the measurement window. */
     void startMeasuring();
 
-    /** What was counted; nothing more is. */
+    /** Ends the measurement window and returns the recorded latencies. */
     Histogram stopMeasuring();
 
-    /** What else was counted, by title; after {@link #stopMeasuring()}. */
+    /** Returns additional latency series by title. Call it after {@link #stopMeasuring()}. */
     default Map<String, Histogram> details() {
         return Map.of();
     }
 
     /**
-     * Calls that the server refused for now, and that were made again; after {@link
+     * Returns the number of requests that the server rejected temporarily. Call it after {@link
      * #stopMeasuring()}.
      */
     default long rejectedCount() {
         return 0;
     }
 
-    /** Completes exceptionally when a call fails. */
+    /** Returns a future that completes exceptionally when a request fails. */
     CompletableFuture<Void> failed();
 
-    /** Completes when enough was measured, if that is not a matter of time. */
+    /** Returns a future that completes when the request limit is reached, if there is one. */
     default CompletableFuture<Void> finished() {
         return new CompletableFuture<>();
     }
 
-    /** How many callers wait for their answer before they ask again; 0 = none does. */
+    /**
+     * Returns the number of clients that wait for a response before sending again; 0 for an open
+     * loop.
+     */
     default int closedLoopClients() {
         return 0;
     }
 
-    /** Waits, after the end, until nothing is under way any more. */
+    /** Waits until no request is in flight. Call it after {@link #stopMeasuring()}. */
     default void drain() {}
 }

@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 
 /**
- * Calls that do not depend on answers. All requests are encoded before, so that the tool spends its
- * time on the calls; a client takes them in random order.
+ * A workload whose requests do not depend on responses. All requests are serialized in advance to
+ * keep client overhead low; each client picks them at random.
  */
 public final class PrecomputedWorkload implements Workload {
     private static final int PREFIX_KEYS = 1_000;
@@ -35,7 +35,7 @@ public final class PrecomputedWorkload implements Workload {
         return put(profile, ByteString.EMPTY);
     }
 
-    /** Puts of keys that begin with a prefix. */
+    /** Returns a workload of puts to keys under a prefix. */
     public static PrecomputedWorkload put(LoadProfile profile, ByteString prefix) {
         return new PrecomputedWorkload(
                 Rpcs.PUT,
@@ -67,8 +67,8 @@ public final class PrecomputedWorkload implements Workload {
     }
 
     /**
-     * Linearizable reads of the thousand keys that share all digits but the last three; there must
-     * be as many.
+     * Returns a workload of linearizable prefix reads of 1,000 keys each. The profile must have at
+     * least 1,000 keys.
      */
     static PrecomputedWorkload prefix(LoadProfile profile) {
         return new PrecomputedWorkload(
@@ -85,7 +85,7 @@ public final class PrecomputedWorkload implements Workload {
                 });
     }
 
-    /** Half of the transactions read a key, half put it. */
+    /** Returns a workload of transactions, half of which read a key and half of which put it. */
     static PrecomputedWorkload txn(LoadProfile profile) {
         return new PrecomputedWorkload(
                 Rpcs.TXN,

@@ -31,11 +31,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * What a cluster in use is asked: puts at a steady pace, a linearizable read between two of them,
- * and watches that share the keys among them, all spread over the members.
+ * Generates a production-like load on all members: puts at a fixed rate, one linearizable read
+ * between each two puts, and watches that partition the key space.
  *
- * <p>The loop is open: a latency begins when its call was due, that of an event when its put was. A
- * call that fails is made again at the next member, and its latency goes on.
+ * <p>The loop is open: request latency is measured from the scheduled time, and event latency from
+ * the scheduled time of the put. A failed request is retried on the next member, and its latency
+ * includes the retries.
  */
 public final class SteadyLoadGenerator implements AutoCloseable {
     private static final int WATCHES = 100;
@@ -58,9 +59,9 @@ public final class SteadyLoadGenerator implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Begins to call.
+     * Starts generating load.
      *
-     * @param startNanos the beginning of the timelines, by {@link System#nanoTime()}
+     * @param startNanos the origin of the timelines, from {@link System#nanoTime()}
      */
     public SteadyLoadGenerator(LoadProfile profile, List<Integer> ports, long startNanos)
             throws IOException {
@@ -74,7 +75,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
         sender = Thread.ofPlatform().daemon().name("open-loop").start(this::runOpenLoop);
     }
 
-    /** Connects to a member, also after its restart, and makes its share of the watches. */
+    /** Connects or reconnects to a member and creates its share of the watches. */
     public void connect(int member) throws IOException {
         GrpcConnections connection = new GrpcConnections(ports.get(member), 1);
         StreamingCall stream =
@@ -120,7 +121,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
             long dueNanos,
             LatencyTimeline timeline) {}
 
-    /** The value begins with the time at which the put is due. */
+    /** Returns a put whose value starts with its scheduled time. */
     private byte[] put(ByteString key, long dueNanos) {
         byte[] value = new byte[Math.max(Long.BYTES, profile.valueBytes())];
         new SplittableRandom(dueNanos).nextBytes(value);
@@ -156,19 +157,20 @@ public final class SteadyLoadGenerator implements AutoCloseable {
         }
     }
 
-    /** How often a call failed and was made again. */
+    /** Returns the number of retries. */
     public long retries() {
         return retries.get();
     }
 
-    /** Makes no more calls, and waits for the answers to those under way. */
+    /** Stops sending and waits for the requests in flight. */
     public void stop() throws IOException {
         stopping = true;
         try {
             sender.join(TimeUnit.SECONDS.toMillis(DRAIN_TIMEOUT_SECONDS));
             if (!inFlightPermits.tryAcquire(
                     MAX_IN_FLIGHT, DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("calls have no answer after " + DRAIN_TIMEOUT_SECONDS + " s");
+                throw new IOException(
+                        "requests are still in flight after " + DRAIN_TIMEOUT_SECONDS + " s");
             }
         } catch (InterruptedException e) {
             throw new IOException(e);

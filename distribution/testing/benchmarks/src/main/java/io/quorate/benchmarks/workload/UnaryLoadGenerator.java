@@ -25,21 +25,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients with one call under way each. Calls that end in the measured window count; those that the
- * server refuses because it has too many are counted apart, and their clients go on a little later.
+ * Generates unary RPCs from clients that each have at most one request in flight. Requests that
+ * complete in the measurement window are recorded. Requests rejected with "too many requests" are
+ * counted separately, and the client continues after a short delay.
  *
- * <p>In a closed loop a client sends the next call from the answer's callback, so the only client
- * threads are the connections' readers. A server that stalls is then asked less: what was not sent
- * meanwhile is missing from the latencies ("coordinated omission"), which {@code corrected} adds.
+ * <p>In a closed loop, a client sends its next request from the response callback, so the
+ * connections' readers are the only client threads. A stalled server then receives fewer requests,
+ * which hides latency (coordinated omission); {@link Histogram#corrected} compensates for that.
  *
- * <p>In an open loop calls are due at a steady rate, whatever the server does. A due call that
- * finds no idle client waits, and its latency begins when it was due. What is still waiting at the
- * end counts with the time it has waited. {@code from sending} is what a closed loop would say.
+ * <p>In an open loop, requests are scheduled at a fixed rate regardless of the server. A request
+ * waits if no client is idle, and its latency is measured from its scheduled time. Requests still
+ * waiting at the end are recorded with the time they have waited. The "from sending" series shows
+ * what a closed loop would have reported.
  */
 public final class UnaryLoadGenerator implements LoadGenerator {
     private static final int DRAIN_TIMEOUT_SECONDS = 60;
 
-    /** Said by a member that applies more slowly than it commits (SE-26). */
+    /** Returned by a member whose applied index lags too far behind its commit index. */
     private static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
 
     private static final Executor RETRY_EXECUTOR =
@@ -59,7 +61,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     private final AtomicLong lastResponseNanos = new AtomicLong();
     private final CompletableFuture<Void> limitReached = new CompletableFuture<>();
 
-    /** Clients of an open loop that have nothing to do; guards both lists. */
+    /** Idle clients of an open loop. Its monitor also guards the backlog. */
     private final Deque<Client> idleClients = new ArrayDeque<>();
 
     private final Deque<Long> backlog = new ArrayDeque<>();
@@ -74,10 +76,11 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     }
 
     /**
-     * Begins with the warm-up.
+     * Starts generating load in the warm-up phase.
      *
-     * @param title as it is reported
-     * @param requestLimit after so many calls it is finished; 0 = never
+     * @param title the name in the report
+     * @param requestLimit the number of measured requests after which the load is finished, or 0
+     *     for no limit
      */
     public UnaryLoadGenerator(
             Workload workload,
@@ -109,7 +112,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
 
     private void runOpenLoop() {
         OpenLoopSchedule schedule = new OpenLoopSchedule(rate, System.nanoTime());
-        // The sender counts as one under way, so that nobody is idle before it has ended.
+        // Count the scheduler as in flight, so that drain() does not return before it has stopped.
         inFlight.incrementAndGet();
         for (long sequence = 0; phase != Phase.STOP; sequence++) {
             long due = schedule.dueNanos(sequence);
@@ -165,7 +168,10 @@ public final class UnaryLoadGenerator implements LoadGenerator {
         return details;
     }
 
-    /** The longest time in the window in which no client had an answer; after the end. */
+    /**
+     * Returns the longest interval in the measurement window without any response. Call it after
+     * {@link #stopMeasuring()}.
+     */
     public long longestGapNanos() {
         long longest = lastGapNanos;
         for (ConnectionStats stats : connectionStats) {
@@ -206,12 +212,13 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     }
 
     /**
-     * What the clients of a connection saw; they are called by its reader, one after the other. One
-     * for each client would be 60 MB with a thousand, which the tool's own collections then copy.
+     * Latencies of all clients of one connection, whose callbacks run sequentially on its reader
+     * thread. One instance per client would take 60 MB for 1,000 clients and slow down the tool's
+     * garbage collections.
      */
     private static final class ConnectionStats {
         private final Histogram latencies = new Histogram();
-        private final Histogram serviceTimes; // null for closed loops
+        private final Histogram serviceTimes; // null in a closed loop
         private long longestGapNanos;
 
         ConnectionStats(boolean openLoop) {

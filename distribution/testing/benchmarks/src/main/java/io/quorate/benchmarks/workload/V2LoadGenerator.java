@@ -24,12 +24,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Clients of the v2 API, each with a connection of HTTP/1.1, on which it sends the next request
- * when it has the answer to the last. One thread serves them all, so that the measuring machine is
- * left to the server.
+ * Generates closed-loop load on the v2 API, with one HTTP/1.1 connection per client. A single
+ * thread drives all clients, which leaves the machine's CPUs to the server.
  */
 public final class V2LoadGenerator implements LoadGenerator {
-    /** What the clients do. */
+    /** The request that the clients send. */
     public enum Kind {
         PUT,
         GET;
@@ -47,7 +46,7 @@ public final class V2LoadGenerator implements LoadGenerator {
     private final int clients;
     private final Thread thread;
 
-    /** By the number of their key. */
+    /** Serialized requests by key index. */
     private final byte[][] requests;
 
     /** Guarded by this. */
@@ -57,9 +56,9 @@ public final class V2LoadGenerator implements LoadGenerator {
     private volatile boolean stopped;
 
     /**
-     * Begins at once.
+     * Starts generating load.
      *
-     * @param ports of the members, which the clients are spread over
+     * @param ports the client ports of the members, assigned to clients round-robin
      */
     public V2LoadGenerator(Kind kind, LoadProfile profile, List<Integer> ports) throws IOException {
         clients = profile.clients();
@@ -84,7 +83,7 @@ public final class V2LoadGenerator implements LoadGenerator {
         }
     }
 
-    /** Puts all keys, so that gets find something. */
+    /** Puts every key, so that gets succeed. */
     public static void populate(LoadProfile profile, int port) throws IOException {
         try (Socket socket = connect(port)) {
             byte[] buffer = new byte[MAX_RESPONSE_BYTES];
@@ -113,7 +112,7 @@ public final class V2LoadGenerator implements LoadGenerator {
                 .getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Letters and digits, the same for the same number. */
+    /** Returns an alphanumeric string that depends only on the index. */
     private static String randomText(long index, int length) {
         SplittableRandom random = new SplittableRandom(index);
         StringBuilder text = new StringBuilder(length);
@@ -121,7 +120,7 @@ public final class V2LoadGenerator implements LoadGenerator {
         return text.substring(0, length);
     }
 
-    /** Sends a request and reads its answer. */
+    /** Sends a request and waits for its response. */
     private static void exchange(Socket socket, byte[] request, byte[] buffer) throws IOException {
         socket.getOutputStream().write(request);
         InputStream in = socket.getInputStream();

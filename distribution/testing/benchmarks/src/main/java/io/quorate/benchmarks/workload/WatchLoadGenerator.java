@@ -26,10 +26,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Watchers of one key or of several. To each key a put is sent; when the last watcher of the key
- * has its event the next put follows. Counted is the time from sending the put to each event, so
- * {@code max} and the high quantiles tell how long the fan-out took, and {@code calls/s} are
- * events.
+ * Measures watch fan-out on one or more keys. Each key gets its next put once all of its watchers
+ * have received the previous event.
+ *
+ * <p>Latency is measured from sending the put to each event, so the maximum and the high quantiles
+ * show the fan-out time. Throughput counts events.
  */
 public final class WatchLoadGenerator implements LoadGenerator {
     private static final int CREATE_TIMEOUT_SECONDS = 60;
@@ -43,20 +44,22 @@ public final class WatchLoadGenerator implements LoadGenerator {
     private final List<Histogram> latencies = new ArrayList<>();
     private final AtomicLong canceledStreams = new AtomicLong();
 
-    /** Keys of which not all watches are there. */
+    /** Counts the keys whose watches have not all been created yet. */
     private final CountDownLatch created;
 
     private volatile boolean measuring;
     private volatile boolean stopped;
 
-    /** Watchers of one key, over all connections. */
+    /** Starts watchers on a single key, spread over all connections. */
     public WatchLoadGenerator(int watchers, int valueBytes, GrpcConnections connections)
             throws IOException {
         this(watchers, 1, valueBytes, connections);
     }
 
     /**
-     * @param keys that the watchers are spread over evenly; each has streams of its own
+     * Starts watchers on several keys.
+     *
+     * @param keys the number of keys; watchers are spread evenly, and each key has its own streams
      */
     public WatchLoadGenerator(int watchers, int keys, int valueBytes, GrpcConnections connections)
             throws IOException {
@@ -76,14 +79,14 @@ public final class WatchLoadGenerator implements LoadGenerator {
         try {
             if (!created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
-                        "watches of " + created.getCount() + " keys were not created");
+                        "timed out creating the watches of " + created.getCount() + " keys");
             }
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
     }
 
-    /** A key with its watchers. A round is a put and an event for each of them. */
+    /** A key and its watchers. A round consists of one put and one event per watcher. */
     private final class WatchedKey {
         private final List<WatchStream> streams = new ArrayList<>();
         private final Channel writer;
@@ -92,7 +95,10 @@ public final class WatchLoadGenerator implements LoadGenerator {
                 CompletableFuture.completedFuture(null);
         private volatile long sentNanos;
 
-        /** Streams that have not served their watchers in this round; at first, not created. */
+        /**
+         * Streams that still await events in this round or, initially, the creation of their
+         * watches.
+         */
         private int pendingStreams;
 
         WatchedKey(int index, int watchers, int valueBytes, GrpcConnections connections) {
@@ -152,8 +158,8 @@ public final class WatchLoadGenerator implements LoadGenerator {
         }
 
         /**
-         * Opens a stream again that the server has ended. Its watchers begin behind the put of this
-         * round, which does not wait for their events any more, but for them.
+         * Reopens a stream that the server canceled. Its watches start after this round's put, so
+         * the round waits for their creation instead of their events.
          */
         synchronized void reopen(WatchStream stream) {
             if (stream.pendingEvents.getAndSet(1) == 0) pendingStreams++;
@@ -161,9 +167,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
         }
     }
 
-    /**
-     * @param result completed with the answer to a put
-     */
+    /** Completes a future with the outcome of a put. */
     private record PutObserver(CompletableFuture<Void> result) implements StreamObserver<byte[]> {
         @Override
         public void onNext(byte[] value) {}
@@ -179,7 +183,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
         }
     }
 
-    /** The watchers of a key that share a stream. */
+    /** The watchers of one key that share a stream. */
     private final class WatchStream {
         private final WatchedKey key;
         private final byte[] createRequest;
@@ -187,10 +191,10 @@ public final class WatchLoadGenerator implements LoadGenerator {
         private final Channel channel;
         private final Histogram histogram;
 
-        /** Events that are still to come in this round. */
+        /** Events still expected in this round. */
         private final AtomicInteger pendingEvents = new AtomicInteger(1);
 
-        /** Watches that are not created yet. Of the thread that reads the connection. */
+        /** Watches not created yet. Confined to the connection's reader thread. */
         private int pendingCreates;
 
         WatchStream(
@@ -215,7 +219,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
             for (int i = 0; i < watchers; i++) call.send(createRequest);
         }
 
-        /** The first answers say "created"; then each is one event of one watcher. */
+        /** Handles a response: first the creation acknowledgements, then one event per response. */
         private void onResponse() {
             if (pendingCreates > 0) {
                 pendingCreates--;
@@ -243,7 +247,10 @@ public final class WatchLoadGenerator implements LoadGenerator {
         }
     }
 
-    /** Streams that the server has ended, as etcd's proxy does when it finds no time for them. */
+    /**
+     * Returns the number of streams that the server canceled, as etcd's proxy does when it is
+     * overloaded.
+     */
     @Override
     public long rejectedCount() {
         return canceledStreams.get();

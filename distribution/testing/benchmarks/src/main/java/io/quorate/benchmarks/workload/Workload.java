@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** A kind of load of single calls; one object for each measurement. */
+/** A mix of unary requests. Each measurement uses a new instance. */
 public interface Workload {
     enum Kind {
         PUT,
@@ -27,7 +27,7 @@ public interface Workload {
                     .findAny()
                     .orElseThrow(() ->
                             new IllegalArgumentException(
-                                    "no workload " + name + "; there are " + names()));
+                                    "unknown workload " + name + " (available: " + names() + ")"));
         }
 
         private static String names() {
@@ -50,27 +50,27 @@ public interface Workload {
         }
     }
 
-    /** What one client sends; used by one thread at a time. */
+    /** Produces the requests of one client. Used by one thread at a time. */
     interface RequestSource {
-        /** The next request, encoded. */
+        /** Returns the next serialized request. */
         byte[] next();
 
-        /** The method that the last request goes to. */
+        /** Returns the method of the most recent request. */
         MethodDescriptor<byte[], byte[]> method();
 
-        /** The answer to the last request. */
+        /** Receives the response to the most recent request. */
         default void onResponse(byte[] response) {}
     }
 
     RequestSource newRequestSource(int client);
 
-    /** Before the first call: what goes on beside the clients' calls, if anything does. */
+    /** Prepares data and starts background activity, such as a watch, before the first request. */
     default void start(ChannelPool channels, CompletableFuture<Void> failed) {}
 
-    /** Whether what goes on beside is counted from now on. */
+    /** Enables or disables recording of the background activity. */
     default void setMeasuring(boolean measuring) {}
 
-    /** What was counted beside, by title. */
+    /** Returns the latencies of the background activity by title. */
     default Map<String, Histogram> details() {
         return Map.of();
     }

@@ -24,7 +24,7 @@ final class JsonConnectionsTest {
     private static final byte[] REQUEST =
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("foo")).build().toByteArray();
 
-    /** Answers the first request of one connection, and tells what it was. */
+    /** Responds to the first request on one connection and returns that request. */
     private static CompletableFuture<String> serveOnce(ServerSocket server, String response) {
         return CompletableFuture.supplyAsync(() -> {
             try (Socket client = server.accept()) {

@@ -53,7 +53,7 @@ final class BenchmarkOptionsTest {
         for (BenchmarkOptions.Mode mode : BenchmarkOptions.Mode.values()) {
             BenchmarkOptions options = parse(mode.command() + " --server a=b");
             assertEquals(mode, options.mode());
-            // The load of gap alone takes ten minutes.
+            // The gap scenario's measurement window alone is ten minutes.
             int maxSeconds = mode == BenchmarkOptions.Mode.GAP ? 900 : 600;
             assertTrue(
                     options.estimatedRoundSeconds() > 0
@@ -80,19 +80,21 @@ final class BenchmarkOptionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "lode                                            | no command lode",
-                "load                                            | one --server or two",
+                "lode                                            | unknown command lode",
+                "load                                            | --server must be given once or"
+                        + " twice",
                 "load --server x                                 | NAME=FILE",
                 "load --server a=1 --server a=2                  | both servers are named a",
-                "load --server a=1 --clients                     | --clients needs a value",
-                "load --server a=1 --clients many                | --clients needs a number",
+                "load --server a=1 --clients                     | --clients requires a value",
+                "load --server a=1 --clients many                | --clients must be a number",
                 "load --server a=1 --clients 0                   | --clients must be at least 1",
-                "load --server a=1 --client 1                    | no option --client",
+                "load --server a=1 --client 1                    | unknown option --client",
                 "load --server a=1 --keys 1000000 --key-bytes 6  | --key-bytes is too small",
-                "load --server a=1 --workloads put,get           | no workload get; there are put",
+                "load --server a=1 --workloads put,get           | unknown workload get (available:"
+                        + " put",
                 "load --server a=1 --workloads prefix --keys 999 | --keys 1000 or more",
-                "load --server a=1 --target some                 | --target is all or leader",
-                "failover --server a=1 --members 2               | 3 members or more",
+                "load --server a=1 --target some                 | --target must be all or leader",
+                "failover --server a=1 --members 2               | at least 3 members",
             })
     void invalidCommandLineIsRejected(String line, String message) {
         Exception thrown = assertThrows(IllegalArgumentException.class, () -> parse(line.trim()));
@@ -106,6 +108,6 @@ final class BenchmarkOptionsTest {
                 assertThrows(
                         IllegalArgumentException.class, () -> StateStoreBenchmark.run(options));
         String message = thrown.getMessage();
-        assertTrue(message.startsWith("no storage plugin \"fiel\"; found: file, "), message);
+        assertTrue(message.startsWith("unknown storage plugin \"fiel\"; found: file, "), message);
     }
 }

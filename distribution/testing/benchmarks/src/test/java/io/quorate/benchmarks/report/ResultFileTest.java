@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 final class ResultFileTest {
-    /** Two rounds in which ours is twice as fast, and one metric in which it is worse. */
+    /**
+     * Returns two rounds in which the first server has the higher throughput but uses more memory.
+     */
     private static ResultFile sampleResults(String name) {
         Report report = new Report(List.of("ours", "etcd"));
         for (int round = 1; round <= 2; round++) {
@@ -58,7 +60,7 @@ final class ResultFileTest {
                 Map.of("open ms", 1.5), ResultFile.readAll(directory).getFirst().storageResults());
         Files.writeString(directory.resolve("other.json"), "[1, 2]");
         Exception thrown = assertThrows(IOException.class, () -> ResultFile.readAll(directory));
-        assertTrue(thrown.getMessage().contains("other.json holds no results"));
+        assertTrue(thrown.getMessage().contains("other.json is not a benchmark result file"));
     }
 
     @Test

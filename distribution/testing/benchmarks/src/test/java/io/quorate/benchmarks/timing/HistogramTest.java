@@ -34,7 +34,7 @@ final class HistogramTest {
 
     @Test
     void correctionAddsRequestsOmittedDuringStall() {
-        // A caller that asks each 10 us: 99 answers at once, then one after a stall of 1,000 us.
+        // One request every 10 us: 99 fast responses, then a stall of 1,000 us.
         Histogram closedLoop = new Histogram();
         for (int i = 0; i < 99; i++) closedLoop.record(10_000);
         closedLoop.record(1_000_000);

@@ -24,38 +24,37 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /**
- * The wall clock may jump, so nothing that must last so long, or come first, may be told by it:
- * elections, leases and time-outs run on {@link System#nanoTime}. Classes that read the time of day
- * stand here with the reason.
+ * The wall clock can jump, so elections, leases and timeouts must use {@link System#nanoTime}.
+ * Every server class that reads the wall clock is listed here with its reason.
  */
 final class ClockIT {
     private static final Set<String> ALLOWED =
             Set.of(
-                    // Ids of requests and members, made different by the time; last_compaction_ts.
+                    // Seeds request and member IDs; last_compaction_ts.
                     "io/quorate/engine/node/runtime/NodeRuntime",
                     "io/quorate/engine/service/v3/V3Services",
-                    // The time stands in each line.
+                    // Log timestamps.
                     "io/quorate/etcd/logging/Log",
                     "io/quorate/gateway/GatewayLog",
-                    // Rotated audit logs have the time in their name.
+                    // File names of rotated audit logs.
                     "io/quorate/engine/server/network/RequestPoliciesFactory",
-                    // A page tells it: /raft/probing.
+                    // Timestamps reported by /raft/probing.
                     "io/quorate/engine/service/http/HttpRoutes",
                     "io/quorate/engine/service/http/PeerProbeEndpoints",
                     "io/quorate/transport/rafthttp/InboundHttpConnection",
-                    // A life ends at a time of day that goes through the log: keys of the v2 API.
+                    // v2 keys expire at an absolute time that is stored in the Raft log.
                     "io/quorate/engine/service/v2/V2Api",
                     "io/quorate/engine/server/offline/KeyTransformer",
-                    // The console compares the clocks of members, and writes to the audit log.
+                    // The console compares the members' clocks and writes to the audit log.
                     "io/quorate/engine/service/console/ConsoleRouter",
-                    // Certificates are valid by the calendar.
+                    // Certificate validity periods.
                     "io/quorate/api/tls/x509/GoTrustManager",
                     "io/quorate/api/tls/SelfSignedCertificates");
 
     private static final List<String> TOP_LEVEL_DIRECTORIES =
             List.of("api", "engine", "transports", "backends", "discovery", "spi", "distribution");
 
-    /** Tools, which run for a moment. */
+    /** Short-lived command-line tools, which are exempt. */
     private static final List<String> TOOLS =
             List.of("distribution-cli", "distribution-etcdctl", "distribution-etcdutl");
 

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 
-/** What the jars that users download say of themselves. */
+/** Checks the module descriptors, licenses and scripts of the shipped installation. */
 class ModulesIT {
     private static final String MODULE_PREFIX = "io.quorate.";
     private static final Set<String> MAY_REQUIRE_HELIDON =
@@ -69,9 +69,9 @@ class ModulesIT {
         assertEquals(
                 resource("/arrows.txt"),
                 String.join("\n", dependencies) + "\n",
-                "an arrow was added or removed; if that is meant, say why in the commit and change"
-                        + " distribution/testing/e2e/src/test/resources/arrows.txt and"
-                        + " docs/internals/architecture.md");
+                "a module dependency was added or removed; if that is intended, explain it in the"
+                        + " commit and update distribution/testing/e2e/src/test/resources/arrows.txt"
+                        + " and docs/internals/architecture.md");
     }
 
     @Test
@@ -85,7 +85,7 @@ class ModulesIT {
         }
     }
 
-    /** All but that of Xodus, whose packages keep their names for those who know the library. */
+    /** The shaded Xodus module is exempt, because it keeps the library's package names. */
     @Test
     void exportedPackagesStartWithModuleName() {
         for (ModuleDescriptor module : quorateModules()) {
@@ -138,7 +138,7 @@ class ModulesIT {
                 assertTrue(list.contains("- " + jar + ": "), jar);
             }
         }
-        assertFalse(list.contains("see the jar"), "a jar names no license:\n" + list);
+        assertFalse(list.contains("see the jar"), "a jar declares no license:\n" + list);
         assertTrue(Files.exists(Binaries.home().resolve("LICENSE")));
     }
 
@@ -186,7 +186,7 @@ class ModulesIT {
         }
     }
 
-    /** Recording takes some ten seconds of a processor, so one start must not undo another's. */
+    /** Recording takes about ten CPU seconds, so one start must not invalidate another's cache. */
     @Test
     void aotCacheIsReusedHoweverJavaIsLocated() throws Exception {
         List<String> etcdctl = List.of(Binaries.home().resolve("bin/etcdctl").toString());

@@ -33,13 +33,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What plugins are compiled against, read from the jars that they meet in a server. */
+/** Compares the public SPI in the shipped jars with a recorded baseline. */
 class SpiIT {
     private static final String SPI = "io.quorate.spi.";
     private static final String STORAGE = SPI + "storage.StorageProvider";
     private static final Path BASELINE = Path.of("src/test/resources/spi.txt");
 
-    /** The exported types that are public, by name. */
+    /** The public exported types, by name. */
     private final TreeMap<String, Class<?>> types = load();
 
     @Test
@@ -53,12 +53,7 @@ class SpiIT {
         assertEquals(
                 List.of(),
                 differences(baseline, found),
-                """
-                what plugins can use of the SPI has changed. Something that is gone or different breaks those that \
-                exist: it takes a new SPI_MAJOR. Something new takes a new SPI_MINOR, unless the one that stands there \
-                was never released. The rules are told in spi/plugin's package-info.java. If all is as it should be, \
-                copy %s to distribution/testing/e2e/%s\
-                """
+                "the SPI has changed. Removing or changing a signature breaks existing plugins and requires a new SPI_MAJOR. Adding one requires a new SPI_MINOR, unless the current one is unreleased. See package-info.java in spi/plugin for the rules. If the change is intended, copy %s to distribution/testing/e2e/%s"
                         .formatted(copy.toAbsolutePath(), BASELINE));
     }
 
@@ -82,9 +77,9 @@ class SpiIT {
                     assertTrue(
                             compare(due, now) > 0,
                             element
-                                    + " was to be decided in "
+                                    + " was due to be stabilized or removed in "
                                     + due
-                                    + "; the SPI has version "
+                                    + "; the SPI version is "
                                     + now);
                 }
             }
@@ -94,7 +89,7 @@ class SpiIT {
     private static List<String> differences(Set<String> baseline, Set<String> found) {
         Stream<String> removed = baseline.stream().filter(line -> !found.contains(line));
         Stream<String> added = found.stream().filter(line -> !baseline.contains(line));
-        return Stream.concat(removed.map("gone: "::concat), added.map("new: "::concat)).toList();
+        return Stream.concat(removed.map("removed: "::concat), added.map("new: "::concat)).toList();
     }
 
     private static int compare(String left, String right) {
@@ -103,7 +98,10 @@ class SpiIT {
                 Arrays.stream(right.split("\\.")).mapToInt(Integer::parseInt).toArray());
     }
 
-    /** That of the provider in the package; what all kinds share goes with storage. */
+    /**
+     * Returns the SPI version of the package's provider. The common plugin package uses the storage
+     * version.
+     */
     private String version(String spi) throws ReflectiveOperationException {
         Class<?> provider =
                 types.values().stream()
@@ -163,7 +161,7 @@ class SpiIT {
     // ---- describing a type
 
     /**
-     * A line for the type and one for each member; all name the type, so that they can be sorted.
+     * Adds one line for the type and one per member, each prefixed with the type name for sorting.
      */
     private static void describe(Class<?> type, Set<String> lines) {
         StringBuilder declaration = new StringBuilder(type.toGenericString());
@@ -210,7 +208,7 @@ class SpiIT {
                         && isExperimental(type.getDeclaringClass());
     }
 
-    /** By name, for the annotation is a class of the server's and not of these tests. */
+    /** Compares by name, because the annotation is loaded from the server's jars. */
     private static boolean isExperimental(Annotation annotation) {
         return annotation.annotationType().getName().equals(SPI + "plugin.Experimental");
     }

@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Endpoints from DNS: our etcdctl asks a name server of the test, by the JDK's own property. */
+/**
+ * Tests SRV discovery in Quorate's etcdctl against a test DNS server, selected by a JNDI system
+ * property.
+ */
 @Tag("CT-12")
 @Timeout(300)
 final class DiscoverySrvIT {
@@ -40,7 +43,7 @@ final class DiscoverySrvIT {
                                         new Service(10, 0, member.clientPort(), "localhost")),
                                 "_etcd-client-blue._tcp.example.com",
                                 List.of(new Service(0, 0, member.clientPort(), "localhost"))))) {
-            // It says where it would ask.
+            // The error message of snapshot save lists the discovered endpoints.
             Exec.Result all =
                     etcdctl(dns, "--discovery-srv=example.com", "snapshot", "save", "nowhere");
             assertEquals(5, all.exitCode(), all::stderr);

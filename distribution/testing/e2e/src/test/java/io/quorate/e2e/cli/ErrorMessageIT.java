@@ -24,19 +24,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What both tools print of reasons that a server may give, those of other releases among them: a
- * server of the test gives each of them.
+ * Compares how etcd's and Quorate's etcdctl print server errors, including those of other releases.
+ * A fake server returns each error.
  */
 @Timeout(300)
 final class ErrorMessageIT {
-    /** Known to etcd's client, sent but not known to it, of other servers, and none at all. */
+    /**
+     * Errors that the Go client recognizes, errors that etcd sends but the client does not
+     * recognize, errors of other servers, and one without a description.
+     */
     private static final List<Status> ERRORS =
             List.of(
                     Status.INVALID_ARGUMENT.withDescription("etcdserver: key is not provided"),
                     Status.OUT_OF_RANGE.withDescription(
                             "etcdserver: mvcc: required revision has been compacted"),
                     Status.UNKNOWN.withDescription("etcdserver: too many requests"),
-                    // The text decides, whatever the code.
+                    // The description alone decides; the code is ignored.
                     Status.ABORTED.withDescription("etcdserver: permission denied"),
                     Status.INVALID_ARGUMENT.withDescription(
                             "etcdserver: invalid client api version"),
@@ -73,7 +76,7 @@ final class ErrorMessageIT {
         }
     }
 
-    /** The tool's last line; before it stand log lines of retries. */
+    /** Returns the exit code and the last line of standard error, skipping the retry log lines. */
     private static String put(Path tool, String endpoint, Status error) {
         String index = Integer.toString(ERRORS.indexOf(error));
         Exec.Result result =
@@ -82,7 +85,7 @@ final class ErrorMessageIT {
         return result.exitCode() + " " + (lines.isEmpty() ? "" : lines.getLast());
     }
 
-    /** Answers the key N with the N-th reason. */
+    /** Fails a put of key N with the Nth error. */
     private static final class FailingKvService extends KVGrpc.KVImplBase {
         @Override
         public void put(PutRequest request, StreamObserver<PutResponse> observer) {

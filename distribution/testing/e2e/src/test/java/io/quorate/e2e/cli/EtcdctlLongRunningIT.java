@@ -29,9 +29,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What sessions cannot play: commands of etcdctl that go on until they are stopped, that need
- * several members, much data or a minute. The real etcdctl 3.7 and ours do the same, each at a
- * server of ours of its own, and print the same.
+ * Tests the etcdctl commands that session scripts cannot cover because they run until interrupted
+ * or need several members, much data or a minute. etcdctl 3.7 and Quorate's etcdctl each run
+ * against their own Quorate server and must print the same.
  */
 @Timeout(600)
 final class EtcdctlLongRunningIT {
@@ -60,7 +60,7 @@ final class EtcdctlLongRunningIT {
                 .formatted(result.exitCode(), result.stdout(), result.stderr());
     }
 
-    /** What a tool does is the same for both. */
+    /** Asserts that both tools printed the same. */
     private static void assertSameOutput(List<String> outputs) {
         assertEquals(outputs.getFirst(), outputs.getLast());
     }
@@ -82,7 +82,7 @@ final class EtcdctlLongRunningIT {
         assertSameOutput(outputs);
     }
 
-    /** The size of a frame is not that of its message in all clients. */
+    /** Masks the reported message size, which differs between gRPC implementations. */
     private static String maskSizes(String text) {
         return text.replaceAll("\\(\\d+ vs", "(N vs").replaceAll("(?m)^\\{\"level\".*\\R", "");
     }
@@ -98,7 +98,7 @@ final class EtcdctlLongRunningIT {
                 try (RunningTool observer = start(tool, member, "elect", "-l", "race");
                         RunningTool second = start(tool, member, "elect", "race", "two")) {
                     String seen = observer.lines(2);
-                    // The second stands in the queue before the first goes.
+                    // Wait until the second candidate is queued before the first resigns.
                     Cluster.await(
                             () ->
                                     etcdctl(tool, member, "get", "--prefix", "race/", "--keys-only")
@@ -192,7 +192,10 @@ final class EtcdctlLongRunningIT {
                             + " per key-value, 50 concurrent clients\\]\\.\n.*PASS: Approximate"
                             + " system memory used : -?[\\d.]+ MB\\.\n";
             assertTrue(report.stdout().matches(expectedPattern), report::stdout);
-            assertEquals("", etcdctl(tool, member, "get", "", "--prefix").stdout(), "it tidies up");
+            assertEquals(
+                    "",
+                    etcdctl(tool, member, "get", "", "--prefix").stdout(),
+                    "the check must delete its keys");
             String commandLine = "check datascale --prefix=p/";
             etcdctl(tool, member, "put", "p/1", "in use");
             Exec.Result rejected = etcdctl(tool, member, commandLine.split(" "));
@@ -200,7 +203,7 @@ final class EtcdctlLongRunningIT {
         }
     }
 
-    /** The minute of {@code check perf} is spent with {@code -Dcheck.perf=true} only. */
+    /** The one-minute run of {@code check perf} requires {@code -Dcheck.perf=true}. */
     @Test
     @Tag("CT-56")
     void checkPerfRejectsNonEmptyPrefixAndReportsResults() {
@@ -234,7 +237,7 @@ final class EtcdctlLongRunningIT {
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
         for (Path tool : tools()) {
-            // No member is to lead but the one that is told to, on a slow machine too.
+            // Prevents unrequested leader changes on a slow machine.
             String longElectionTimeout = "--election-timeout=3000";
             Cluster cluster =
                     new Cluster(members, Binaries.quorate())
@@ -262,7 +265,7 @@ final class EtcdctlLongRunningIT {
                             "d",
                             "--learner",
                             "--peer-urls=http://127.0.0.1:1");
-            // A member does not count as healthy for five seconds after its start (RC-03).
+            // A member is not considered healthy for the first five seconds after it starts.
             while (added.stderr().contains("unhealthy cluster")) {
                 added =
                         etcdctl(
@@ -293,7 +296,7 @@ final class EtcdctlLongRunningIT {
     }
 
     private static RunningTool start(Path tool, Member member, String... args) {
-        // Where this runs in the background of a script, SIGINT is ignored, and a JVM keeps that.
+        // Background jobs of a shell ignore SIGINT, and a JVM would inherit that.
         List<String> line = new ArrayList<>(List.of("env", "--default-signal=INT"));
         line.addAll(command(tool, member, args));
         ProcessBuilder builder = new ProcessBuilder(line);
@@ -306,7 +309,7 @@ final class EtcdctlLongRunningIT {
         }
     }
 
-    /** A tool that goes on. */
+    /** An etcdctl process that runs until interrupted. */
     private static final class RunningTool implements AutoCloseable {
         private final Process process;
         private final BufferedReader out;
@@ -316,18 +319,22 @@ final class EtcdctlLongRunningIT {
             this.out = process.inputReader(StandardCharsets.ISO_8859_1);
         }
 
-        /** Its next lines. */
+        /** Reads the next lines of standard output. */
         String lines(int count) throws IOException {
             StringBuilder lines = new StringBuilder();
             for (int i = 0; i < count; i++) lines.append(out.readLine()).append('\n');
             return lines.toString();
         }
 
-        /** Ctrl-C; the lease of an election is revoked then. */
+        /**
+         * Sends SIGINT, on which an election candidate resigns, and waits for the process to exit.
+         */
         void interrupt() {
             Exec.run(List.of("kill", "-INT", Long.toString(process.pid())), Map.of(), "");
             try {
-                assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), "it goes on");
+                assertTrue(
+                        process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS),
+                        "etcdctl did not exit after SIGINT");
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
             }

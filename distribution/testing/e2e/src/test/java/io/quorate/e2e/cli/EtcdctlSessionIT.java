@@ -36,12 +36,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Runs the same sessions with real etcdctls and with ours, against our server and real etcds: exit
- * codes and all output are the same, but for what {@link EtcdctlRunner} puts aside. What etcdctl
- * 3.7 (or 3.4, where a session names it) prints against etcd 3.7 is what all others must print.
+ * Runs the same session scripts with etcd's and Quorate's etcdctl against etcd and Quorate. Exit
+ * codes and output must be identical after normalization by {@link EtcdctlRunner}. The reference is
+ * etcdctl 3.7 (or 3.4, where a session lists it) against etcd 3.7.
  *
- * <p>{@code -Dsession=NAME,NAME} runs these sessions only; {@code help}, with the help of every
- * command, runs only so.
+ * <p>{@code -Dsession=NAME,NAME} runs only those sessions. The {@code help} session, which covers
+ * the help of every command, runs only when selected that way.
  */
 final class EtcdctlSessionIT {
     private static final List<String> SESSIONS =
@@ -68,17 +68,17 @@ final class EtcdctlSessionIT {
                     "auth-status",
                     "usage");
 
-    /** What the leases are called that sessions attach keys to. */
+    /** IDs of the leases to which sessions attach keys. */
     private static final List<Long> LEASES = List.of(0x1234L, 0x5678L);
 
     private static final long TTL_SECONDS = 100_000;
 
-    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
     private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
-    /** Our etcdctl, beside 3.4 and 3.7. */
+    /** The version label of Quorate's etcdctl. */
     private static final String QUORATE = "own";
 
     private static final List<String> CLIENTS = List.of("3.4", "3.7", QUORATE);
@@ -87,10 +87,12 @@ final class EtcdctlSessionIT {
 
     private record Server(Member member, EtcdClient client) {}
 
-    /** A tool at a server; the first of a list is the reference for the others. */
+    /**
+     * A client and the server that it runs against. The first pairing in a list is the reference.
+     */
     private record Pairing(EtcdctlRunner etcdctl, String server) {}
 
-    /** What the oldest etcdctl that we serve prints at ours and at the real server. */
+    /** Runs etcdctl 3.4, the oldest supported client, against both servers. */
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
     final class Etcdctl34Test extends SessionRunner {
@@ -99,7 +101,7 @@ final class EtcdctlSessionIT {
         }
     }
 
-    /** The same of the newest. */
+    /** Runs etcdctl 3.7 against both servers. */
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
     final class Etcdctl37Test extends SessionRunner {
@@ -108,7 +110,7 @@ final class EtcdctlSessionIT {
         }
     }
 
-    /** What ours prints at both. */
+    /** Runs Quorate's etcdctl against both servers. */
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
     final class QuorateEtcdctlTest extends SessionRunner {
@@ -117,12 +119,14 @@ final class EtcdctlSessionIT {
         }
     }
 
-    /** Plays the sessions with one tool, on servers of its own; several do so at once. */
+    /**
+     * Runs the sessions with one client on dedicated servers. Several runners execute concurrently.
+     */
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     abstract static class SessionRunner {
         private final String client;
 
-        /** Each server by the name it is started under, with a client of this test. */
+        /** The servers by name, each with a gRPC client for setup. */
         private final Map<String, Server> servers = new HashMap<>();
 
         SessionRunner(String client) {
@@ -140,15 +144,15 @@ final class EtcdctlSessionIT {
                                     .map(format -> Arguments.of(session.name(), format)));
         }
 
-        /** Ours must equal the newest. */
+        /** Quorate's etcdctl runs the sessions of etcdctl 3.7. */
         private boolean appliesTo(SessionScript session) {
             return session.clients().contains(client.equals(QUORATE) ? "3.7" : client);
         }
 
         /**
-         * Each tool plays each session in one format, by turns, and another one than the others; in
-         * all of them with {@code -Dsession.formats=all}. What the server answers does not depend
-         * on it.
+         * Returns one output format per session, rotated so that each client gets a different one,
+         * or all formats with {@code -Dsession.formats=all}. The server's responses do not depend
+         * on the format.
          */
         private List<String> formats(SessionScript session) {
             List<String> formats = session.formats();
@@ -164,8 +168,8 @@ final class EtcdctlSessionIT {
         }
 
         /**
-         * Each side writes to a server of its own, so that all see the same revisions. Our tool
-         * plays at a real server and at ours by turns, at both with all formats.
+         * Each pairing has its own server, so that all see the same revisions. Quorate's etcdctl
+         * alternates between etcd and Quorate, and runs against both when all formats are enabled.
          */
         private List<Pairing> pairings(SessionScript session) {
             return switch (client) {
@@ -222,7 +226,7 @@ final class EtcdctlSessionIT {
             SessionScript session = SessionScript.read(name);
             List<Pairing> pairings = pairings(session);
             boolean passed = false;
-            // A hash covers what other sessions left behind.
+            // Hashes would include data left by other sessions.
             if (session.needs().contains("fresh")) stopServers();
             try {
                 alignRevisions(pairings);
@@ -232,8 +236,8 @@ final class EtcdctlSessionIT {
                 }
                 passed = true;
             } finally {
-                // After a difference the stores may differ too, which is not the next session's
-                // fault.
+                // After a mismatch the stores may have diverged, which must not fail the next
+                // session.
                 if (!passed) stopServers();
             }
         }
@@ -246,7 +250,10 @@ final class EtcdctlSessionIT {
             servers.clear();
         }
 
-        /** Brings all stores to the same revision: other sessions ran on some of them only. */
+        /**
+         * Brings all stores to the same revision, because earlier sessions ran on only some of
+         * them.
+         */
         private void alignRevisions(List<Pairing> pairings) throws Exception {
             long newest = 0;
             for (Pairing pairing : pairings) {
@@ -258,7 +265,7 @@ final class EtcdctlSessionIT {
                 EtcdClient client = server(pairing).client();
                 while (revision(client) < newest) client.kv.put(put).get();
             }
-            // The deletion that empties a store makes a revision only where there is a key.
+            // Emptying a store creates a revision only if it has a key, so give each store one.
             for (Pairing pairing : pairings) server(pairing).client().kv.put(put).get();
         }
 
@@ -268,7 +275,8 @@ final class EtcdctlSessionIT {
                 String format,
                 SessionScript.Command call)
                 throws Exception {
-            // Asked for only where it is wanted: while auth is on it would be refused.
+            // Fetch the revision only if needed, because the request is rejected while auth is
+            // enabled.
             boolean usesRevision = call.text().contains("{rev");
             List<String> args =
                     call.args(usesRevision ? revision(server(pairings.getFirst()).client()) : 0);
@@ -310,18 +318,19 @@ final class EtcdctlSessionIT {
                 quorateClient ? EtcdctlRunner.withoutInternals(result.stderr()) : result.stderr();
         String all =
                 "exit %d%n%s%n--- stderr%n%s".formatted(result.exitCode(), result.stdout(), errors);
-        // The one command that only ours has.
-        return all.replaceAll("(?m)^\\h+(check )?migration\\h+Check whether members .*\\R", "");
+        // Only Quorate's etcdctl has this command.
+        return all.replaceAll(
+                "(?m)^\\h+(check )?migration\\h+Check whether the cluster is ready .*\\R", "");
     }
 
-    /** An empty store, with two leases for a session that needs leases. */
+    /** Empties the store, and grants two leases if the session needs them. */
     private static void prepare(EtcdClient client, List<String> needs) throws Exception {
         ByteString zero = ByteString.copyFrom(new byte[] {0});
         client.kv
                 .deleteRange(DeleteRangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).build())
                 .get();
         if (!needs.contains("leases")) return;
-        // Anew and with different ends, for a list is in the order of the ends.
+        // Grant them again with distinct TTLs, because lease list is ordered by expiry.
         long ttl = TTL_SECONDS;
         for (long id : LEASES) {
             if (client

@@ -28,17 +28,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Plays sessions with {@code ETCDCTL_API=2} by the etcdctl of etcd 3.4 and by ours, each at an etcd
- * 3.4 of its own: exit codes and all output are the same.
+ * Runs session scripts with {@code ETCDCTL_API=2} using etcdctl 3.4 and Quorate's etcdctl, each
+ * against its own etcd 3.4. Exit codes and output must be identical.
  */
 @Execution(ExecutionMode.CONCURRENT)
 final class EtcdctlV2SessionIT {
-    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
     private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** Starts one and returns its endpoint. */
+    /** Starts an etcd 3.4 and returns its endpoint. */
     private String startServer(String name) {
         return members.start(
                         name,
@@ -70,8 +70,8 @@ final class EtcdctlV2SessionIT {
     }
 
     /**
-     * The server never answers. A time-out too short for a real server would race with the dial or
-     * the answer, and the real tool would say one of two things.
+     * Uses a server that never responds. With a real server, a very short timeout would race with
+     * the dial and the response, and etcdctl would print either of two errors.
      */
     @ParameterizedTest
     @CsvSource({"1s, 1m, exceeded header timeout", "1m, 3s, context deadline exceeded"})
@@ -99,8 +99,7 @@ final class EtcdctlV2SessionIT {
         if (InProcessEtcdctl.supports(command)) {
             result = InProcessEtcdctl.run(command, environment(endpoint), stdin);
         } else {
-            // Where the tests run in the background, a shell has them and their children ignore
-            // SIGINT.
+            // Background jobs of a shell, and their children, ignore SIGINT.
             command.addAll(0, List.of("env", "--default-signal=INT"));
             result = Exec.run(command, environment(endpoint), stdin);
         }
@@ -114,7 +113,7 @@ final class EtcdctlV2SessionIT {
         return Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://" + endpoint);
     }
 
-    /** The real tool has a space too many before the first role for each role. */
+    /** Masks variable output. etcdctl 3.4 prints one extra space per role before the role list. */
     private static String normalize(String endpoint, String text) {
         return text.replaceAll("Roles: +", "Roles: ")
                 .replace(endpoint, "ENDPOINT")
@@ -123,8 +122,8 @@ final class EtcdctlV2SessionIT {
     }
 
     /**
-     * The real tool takes the last word for the key where no flag stands before the first, though
-     * its manual has the key first; so ours is not compared with it.
+     * Not compared with etcdctl 3.4, which takes the last argument as the key unless a flag comes
+     * first, contrary to its documentation.
      */
     @Test
     @Tag("C2-14")

@@ -29,8 +29,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code etcdctl watch} of both versions and of ours, from history and then live, against our
- * server and a real etcd: the same output but for the raft term.
+ * Runs {@code etcdctl watch} from history and then live, with etcdctl 3.4, 3.7 and Quorate's,
+ * against Quorate and etcd. The output must be identical except for the Raft term.
  */
 final class EtcdctlWatchIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
@@ -135,7 +135,7 @@ final class EtcdctlWatchIT {
         }
     }
 
-    /** The last key of a round, as the format prints it. */
+    /** Returns the last key of a round as the format prints it. */
     private static String marker(String round, String format) {
         String key = "w/z-" + round;
         if (!format.equals("json")) return key;
@@ -164,7 +164,7 @@ final class EtcdctlWatchIT {
                         .build());
     }
 
-    /** What a process has printed so far. */
+    /** Collects the output of a process. */
     private static final class Output {
         private final StringBuilder text = new StringBuilder();
         private boolean ended;
@@ -191,7 +191,10 @@ final class EtcdctlWatchIT {
             notifyAll();
         }
 
-        /** All output once the line after the mark is complete. */
+        /**
+         * Waits until the line with the marker is complete, and returns the output up to the
+         * marker.
+         */
         synchronized String await(String marker) throws InterruptedException {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (!complete(marker)) {

@@ -13,9 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.List;
 import java.util.Map;
 
-/** What {@code etcdutl} does not have. */
+/** Tests commands that {@code etcdutl} does not have. */
 final class EtcdutlUsageIT {
-    /** etcd's manual has them, its program has not. */
+    /** etcd's documentation lists these commands, but its binary does not implement them. */
     @ParameterizedTest
     @ValueSource(strings = {"list-bucket", "iterate-bucket", "hash"})
     @Tag("UT-12")
@@ -26,7 +26,7 @@ final class EtcdutlUsageIT {
                 Exec.run(
                         List.of(Binaries.quorateEtcdutl().toString(), command, "db"), Map.of(), "");
         assertEquals(etcd, quorate);
-        // The beginning of a name will do: hash is taken for hashkv.
+        // A unique prefix selects a command, so hash runs hashkv.
         String expected =
                 command.equals("hash")
                         ? "stat db: no such file or directory"

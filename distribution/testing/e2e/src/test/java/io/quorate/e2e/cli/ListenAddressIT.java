@@ -33,15 +33,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Where a member can be told to listen, beside a port for all; as a real etcd does. */
+/** Compares Unix domain sockets, separate HTTP ports and port reuse with etcd. */
 @Timeout(300)
 final class ListenAddressIT {
     @RegisterExtension final Members members = Members.perTest();
 
-    /** Not below the build directory: the path of a socket is short. */
+    /** Not under the build directory, because socket paths have a short length limit. */
     @TempDir Path sockets;
 
-    /** Each server with a name that tells whose it is. */
+    /** Returns both server binaries by name. */
     private static Map<String, Path> servers() {
         return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
     }
@@ -52,7 +52,7 @@ final class ListenAddressIT {
     void servesClientsOnUnixSocket() throws Exception {
         for (var server : servers().entrySet()) {
             Path file = sockets.resolve(server.getKey());
-            // As left by a process that was killed.
+            // Simulates a stale socket file left by a killed process.
             Files.createFile(file);
             String url = "unix://" + file;
             Member member =
@@ -77,7 +77,7 @@ final class ListenAddressIT {
         certificates.issue("server");
         certificates.issue("client");
         for (var server : servers().entrySet()) {
-            // The name of the file is the name that the certificate must have.
+            // The socket's file name is the host name that the certificate must match.
             Path directory = Files.createDirectory(sockets.resolve(server.getKey()));
             Path file = directory.resolve("localhost");
             String url = "unixs://" + file;
@@ -99,7 +99,7 @@ final class ListenAddressIT {
                             "--cert=" + certificates.certificate("client"),
                             "--key=" + certificates.key("client")));
             for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
-                // Both try again until their time is over.
+                // Both tools retry until their timeout.
                 List<String> withoutCertificate = List.of("--endpoints=" + url, trust);
                 Exec.Result rejected =
                         run(tool, withoutCertificate, "get", "key", "--command-timeout=2s");
@@ -112,7 +112,7 @@ final class ListenAddressIT {
         }
     }
 
-    /** As on a port: a client without a token is the user that its certificate names. */
+    /** As over TCP, a client without a token is authenticated by its certificate's Common Name. */
     @Test
     @Tag("TL-17")
     @Tag("SE-104")
@@ -169,7 +169,7 @@ final class ListenAddressIT {
         assertEquals(responses.getFirst(), responses.getLast());
     }
 
-    /** A member that is killed leaves its socket, which the next start replaces, and no more. */
+    /** The stale socket file must not prevent a restart, and no temporary files may remain. */
     @Test
     @Tag("TL-17")
     void killedMemberLeavesOnlyItsSocketFile() throws Exception {
@@ -201,7 +201,7 @@ final class ListenAddressIT {
         assertTrue(Files.exists(file));
     }
 
-    /** A write, a stream and the member's own view of where it is. */
+    /** Runs several commands with etcd's and Quorate's etcdctl, and compares their output. */
     private static void assertBothToolsAgree(List<String> connectionFlags) {
         for (List<String> args :
                 List.of(
@@ -265,7 +265,7 @@ final class ListenAddressIT {
             assertNotEquals(0, run(Binaries.etcdctl37(), httpPort, put).exitCode());
             for (String path : List.of("/version", "/health", "/metrics", "/debug/vars")) {
                 assertTrue(httpGet(http, path).startsWith("HTTP/1.1 200 OK\r\n"), path);
-                // Nobody answers by HTTP/1.1; etcd says good-bye by HTTP/2 first.
+                // The gRPC port sends no HTTP/1.1 response; etcd sends an HTTP/2 GOAWAY.
                 assertFalse(httpGet(member.clientPort(), path).contains("HTTP/1.1"), path);
             }
             String url = "http://127.0.0.1:" + http + "/v3/kv/range";
@@ -306,7 +306,7 @@ final class ListenAddressIT {
         }
     }
 
-    /** All ports of a member: another one is started on the very same. */
+    /** Starts further members on exactly the same client and peer ports. */
     @Test
     @Tag("FL-24")
     void reusePortRequiresFlagOnBothMembers() {

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Flags whose effect is seen at the start of a process, ours beside a real etcd. */
+/** Compares flags that take effect at start-up with etcd. */
 @Timeout(300)
 final class StartFlagsIT {
     private static final String DEFRAGMENTED = "finished defragmenting directory";
@@ -47,7 +47,7 @@ final class StartFlagsIT {
         for (var server : servers().entrySet()) {
             Member member = members.start(server.getKey(), server.getValue());
             fill(member, 40, 512 << 10);
-            // Our log is left behind by the state at the end: what is deleted later is garbage.
+            // A clean stop flushes the state store, so that later deletions leave garbage on disk.
             member.stop();
             member.start();
             deleteAll(member);
@@ -59,7 +59,7 @@ final class StartFlagsIT {
             long before = stateSize(member);
             member.addFlags("--bootstrap-defrag-threshold-megabytes=5").start();
             assertTrue(member.log().contains(DEFRAGMENTED), member::diagnostics);
-            // What it left behind is removed while it serves.
+            // The old files are deleted in the background, so stop before measuring.
             member.stop();
             assertTrue(stateSize(member) < before, () -> before + member.diagnostics());
         }
@@ -95,7 +95,10 @@ final class StartFlagsIT {
         }
     }
 
-    /** The bytes of the state alone: in one file in etcd, below a folder of this name in ours. */
+    /**
+     * Returns the size of the state store: {@code member/state} in Quorate and {@code member/snap}
+     * in etcd.
+     */
     private static long stateSize(Member member) {
         Path state = member.dataDir().resolve("member").resolve("state");
         Path directory =
@@ -109,14 +112,14 @@ final class StartFlagsIT {
         }
     }
 
-    /** etcd locks its database, we lock all. */
+    /** etcd locks only its database; Quorate locks all of its memory. */
     @Test
     @Tag("FL-13")
     void mlockFlagLocksMemory() throws IOException {
-        assumeTrue(mayLockMemory(), "this process may not lock memory");
+        assumeTrue(mayLockMemory(), "this process lacks CAP_IPC_LOCK");
         for (var server : servers().entrySet()) {
             Member member = members.start(server.getKey(), server.getValue(), "--memory-mlock");
-            // In this order: both grow.
+            // Read in this order, because both values grow.
             long resident = kilobytes(member.pid(), "VmRSS");
             long locked = kilobytes(member.pid(), "VmLck");
             assertTrue(locked > 0, member::diagnostics);

@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * What a process does that is started wrongly: its exit code and words, which are etcd's wherever
- * etcd has the same case, and that no data is touched.
+ * Tests invalid starts of the server. The exit code and message must match etcd's wherever etcd has
+ * the same error, and no data may be modified.
  */
 public final class StartupErrorIT {
     @RegisterExtension final Members members = Members.perTest();
@@ -100,7 +100,7 @@ public final class StartupErrorIT {
         Path missing = directory.resolve("missing.yml");
         assertBothFail(
                 1, "open " + missing + ": no such file or directory", "--config-file=" + missing);
-        // The rest of these texts names Go's types; ours names the file and the line.
+        // Only the prefix matches: etcd goes on to name Go types, and Quorate the file and line.
         Path wrongType =
                 Files.writeString(directory.resolve("type.yml"), "heartbeat-interval: no\n");
         assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + wrongType);
@@ -175,7 +175,9 @@ public final class StartupErrorIT {
         }
     }
 
-    /** As etcd does, the second waits and says so, and serves when the first is gone. */
+    /**
+     * As in etcd, the second process logs that it is waiting, and starts when the first one exits.
+     */
     @Test
     void secondProcessWaitsForDataDirectoryLock() {
         Member owner = members.start("owner", Binaries.quorate());
@@ -197,7 +199,8 @@ public final class StartupErrorIT {
         for (int polls = 0; !member.log().contains(expectedMessage); polls++) {
             assertFalse(member.exitsWithin(200, TimeUnit.MILLISECONDS), member::diagnostics);
             assertTrue(
-                    polls < 300, () -> "does not say: " + expectedMessage + member.diagnostics());
+                    polls < 300,
+                    () -> "the log does not contain: " + expectedMessage + member.diagnostics());
         }
     }
 
@@ -286,7 +289,9 @@ public final class StartupErrorIT {
         assertTrue(line.contains("two storage plugins are called \\\"acme\\\": " + jar), line);
     }
 
-    /** What a start says last, which ends with 1 by itself and prints no stack trace. */
+    /**
+     * Asserts that the server exits with code 1 and no stack trace, and returns its last log line.
+     */
     private String lastLine(String... flags) throws IOException {
         List<String> command = new ArrayList<>(List.of(Binaries.quorate().toString()));
         command.addAll(validFlags(members.newDirectory("refused")));
@@ -297,7 +302,7 @@ public final class StartupErrorIT {
         return result.stderr().lines().reduce("", (before, line) -> line);
     }
 
-    /** Compiled against the server that it is for, as a vendor's would be. */
+    /** Builds a plugin against the server's own jars, as a vendor would. */
     public static Path buildPluginWithMissingNativeLibrary(Path directory) throws IOException {
         Path sources = Files.createDirectories(directory.resolveSibling(".build"));
         Path module =
@@ -340,14 +345,17 @@ public final class StartupErrorIT {
         assertEquals(0, tool.run(System.out, System.err, arguments));
     }
 
-    /** Both servers must end with that code and say those words. */
+    /** Asserts that both etcd and Quorate exit with this code and message. */
     private void assertBothFail(int exitCode, String expectedMessage, String... flags)
             throws IOException {
         assertStartFails(Binaries.etcd37(), exitCode, expectedMessage, Map.of(), List.of(flags));
         assertStartFails(Binaries.quorate(), exitCode, expectedMessage, Map.of(), List.of(flags));
     }
 
-    /** Later flags win over the right ones before them; a good start would run into the limit. */
+    /**
+     * The given flags override the valid ones before them. A server that starts successfully hits
+     * the timeout.
+     */
     private void assertStartFails(
             Path program,
             int exitCode,
@@ -365,9 +373,14 @@ public final class StartupErrorIT {
         assertEquals(exitCode, result.exitCode(), () -> command + "\n" + output);
         assertTrue(
                 result.stderr().contains(expectedMessage),
-                () -> command + " does not say\n" + expectedMessage + "\nbut\n" + output);
+                () ->
+                        command
+                                + " was expected to print\n"
+                                + expectedMessage
+                                + "\nbut printed\n"
+                                + output);
         if (program.equals(Binaries.quorate())) {
-            assertEquals(Map.of(), checksums(directory), "a refused start leaves nothing behind");
+            assertEquals(Map.of(), checksums(directory), "a failed start must not create files");
         }
     }
 
@@ -408,7 +421,7 @@ public final class StartupErrorIT {
         }
     }
 
-    /** The files below a folder, each with a checksum of its bytes. */
+    /** Returns the checksum of every file under a directory. */
     private static Map<String, Long> checksums(Path directory) throws IOException {
         Map<String, Long> files = new TreeMap<>();
         try (Stream<Path> paths = Files.walk(directory)) {

@@ -25,13 +25,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What later starts read, and what they do not. */
+/** Tests what a member reads and loads at start-up. */
 final class StartupIT {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** The cluster is in the data directory from the first start on. */
+    /** After the first start, the membership comes from the data directory. */
     @Test
     @Tag("CS-03")
     @Tag("SD-08")
@@ -63,7 +63,7 @@ final class StartupIT {
         }
     }
 
-    /** A member that is never asked for the v2 API does not pay for the library behind it. */
+    /** A member that receives no v2 requests must not pay the cost of loading Jersey. */
     @Test
     void jerseyIsLoadedLazilyOnFirstV2Request() throws Exception {
         Path log = members.newDirectory("classes").resolve("loaded");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** jetcd's users, roles and authenticated calls against our server and a real etcd. */
+/** Compares jetcd's user, role and authenticated requests on Quorate and etcd. */
 final class JetcdAuthIT {
     private static final ByteSequence ROOT = bytes("root");
     private static final ByteSequence ANN = bytes("ann");

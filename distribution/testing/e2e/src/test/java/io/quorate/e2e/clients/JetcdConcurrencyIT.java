@@ -24,7 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** jetcd's locks and elections against our server and a real etcd. */
+/** Compares jetcd's locks and elections on Quorate and etcd. */
 public final class JetcdConcurrencyIT {
     private static final ByteSequence NAME = bytes("n");
 
@@ -81,7 +81,8 @@ public final class JetcdConcurrencyIT {
         print(scenario, "third has it", next, third);
         scenario.print("unlock unknown", locks.unlock(key(first)), _ -> "done");
         scenario.print("third unlocks", locks.unlock(key(third)), _ -> "done");
-        // Told when its turn comes, and never that it holds the lock.
+        // A waiter whose lease is revoked fails when it reaches the front of the queue, and never
+        // gets the lock.
         print(scenario, "fourth, its lease gone", expiring, fourth);
         print(scenario, "lock with no such lease", locks.lock(NAME, first + 1), first + 1);
         scenario.print(
@@ -186,12 +187,12 @@ public final class JetcdConcurrencyIT {
         return bytes(NAME + suffix(lease));
     }
 
-    /** What the key of a waiting or holding owner of a lease ends with. */
+    /** Returns the suffix of the key that a holder or waiter with this lease has. */
     private static String suffix(long lease) {
         return "/" + Long.toHexString(lease);
     }
 
-    /** Keeps what an observer is told, in order. */
+    /** Records an election observer's notifications in order. */
     private static final class Observer implements Election.Listener {
         private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
 

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** jetcd's leases against our server and a real etcd. */
+/** Compares jetcd's lease operations on Quorate and etcd. */
 public final class JetcdLeaseIT {
     private static final ByteSequence A = bytes("a");
     private static final ByteSequence B = bytes("b");
@@ -109,7 +109,10 @@ public final class JetcdLeaseIT {
                 JetcdLeaseIT::keepAliveThenExpire);
     }
 
-    /** The fifth answer to jetcd, which asks thrice in a time to live, comes after that time. */
+    /**
+     * jetcd renews three times per TTL, so the fifth response arrives after the original TTL has
+     * passed.
+     */
     private static void keepAliveThenExpire(JetcdScenario scenario) throws Exception {
         Lease leases = scenario.client().getLeaseClient();
         KV kv = scenario.client().getKVClient();
@@ -137,7 +140,7 @@ public final class JetcdLeaseIT {
         return event.getKeyValue().getModRevision();
     }
 
-    /** All but the seconds that happen to be left; the keys come in no order. */
+    /** Formats a response without the exact remaining TTL, and with its unordered keys sorted. */
     private static String show(LeaseTimeToLiveResponse response) {
         return "%s of %d, keys %s"
                 .formatted(

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** jetcd's maintenance and membership calls against our server and a real etcd. */
+/** Compares jetcd's maintenance and membership operations on Quorate and etcd. */
 final class JetcdMaintenanceIT {
     private static final ByteSequence A = bytes("a");
     private static final int HASH_BYTES = 32;
@@ -110,7 +110,7 @@ final class JetcdMaintenanceIT {
                 .formatted(hash.getHash(), hash.getCompacted(), hash.getHeader().getRevision());
     }
 
-    /** Pages, a multiple of 512 bytes, and their hash. */
+    /** Checks that the snapshot is a multiple of 512 bytes followed by its SHA-256 hash. */
     private static String describeSnapshot(byte[] file) throws Exception {
         int databaseBytes = file.length - HASH_BYTES;
         byte[] hash =
@@ -152,7 +152,8 @@ final class JetcdMaintenanceIT {
         KV kv = scenario.client().getKVClient();
         scenario.print("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::show);
         scenario.line("filled: " + fill(kv));
-        // Where the last put outgrew the quota when it was applied, the alarm comes behind it.
+        // If the last put exceeded the quota only at apply time, the alarm is raised after its
+        // response.
         io.quorate.e2e.framework.Cluster.await(
                 () -> !await(maintenance.listAlarms()).getAlarms().isEmpty(), () -> ": no alarm");
         AlarmMember alarm = await(maintenance.listAlarms()).getAlarms().getFirst();
@@ -160,7 +161,7 @@ final class JetcdMaintenanceIT {
         long self = status.getHeader().getMemberId();
         scenario.print("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::show);
         scenario.line("own alarm: " + (alarm.getMemberId() == self));
-        // Go's library prints one blank or two, so that nobody relies on its texts.
+        // Go's protobuf library deliberately prints one or two spaces at random.
         scenario.line(
                 "errors: "
                         + status.getErrorList()
@@ -181,7 +182,7 @@ final class JetcdMaintenanceIT {
         scenario.print("put", kv.put(A, A), _ -> "done");
     }
 
-    /** Puts until it is refused; returns the refusal. */
+    /** Puts until a put is rejected, and returns the error message. */
     private static String fill(KV kv) throws Exception {
         ByteSequence value = ByteSequence.from(new byte[200_000]);
         for (int i = 0; i < 1000; i++) {
@@ -269,7 +270,7 @@ final class JetcdMaintenanceIT {
                                 .toList());
     }
 
-    /** The addresses of the server itself are of this run. */
+    /** Formats a member. The URLs of a started member vary per run, so they are only counted. */
     private static String show(Member member) {
         return member.getName().isEmpty()
                 ? "unstarted %s clients %s learner %s"

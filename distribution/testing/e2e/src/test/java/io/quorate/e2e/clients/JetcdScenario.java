@@ -23,13 +23,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * One sequence of jetcd calls and a line for each of its answers. What a caller must see is written
- * in the test; the same story told by a real etcd shows that the test demands the right thing.
+ * Runs a sequence of jetcd calls and records one line per response. Each test states the expected
+ * transcript, and running the same steps against etcd confirms that the expectation is right.
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 public final class JetcdScenario {
-    /** The calls of a story. */
+    /** The calls of a scenario. */
     public interface Steps {
         void run(JetcdScenario scenario) throws Exception;
     }
@@ -47,7 +47,10 @@ public final class JetcdScenario {
         this.firstRevision = firstRevision;
     }
 
-    /** Plays the plot against our server and then a real etcd, each new and started with flags. */
+    /**
+     * Runs the steps against a new Quorate member and a new etcd member, both started with the
+     * flags, and asserts both transcripts.
+     */
     static void check(Members members, String expected, Steps steps, String... flags)
             throws Exception {
         assertEquals(expected, run(members, "ours", Binaries.quorate(), steps, flags), "ours");
@@ -66,9 +69,9 @@ public final class JetcdScenario {
     }
 
     /**
-     * Plays the plot on a running server and returns its lines.
+     * Runs the steps against a running server and returns the transcript.
      *
-     * @param firstRevision where {@link #event} begins to watch
+     * @param firstRevision the revision from which {@link #event} watches
      */
     public static String run(Member member, Client client, long firstRevision, Steps steps)
             throws Exception {
@@ -85,12 +88,12 @@ public final class JetcdScenario {
         return client;
     }
 
-    /** Where the server is, as a client is told. */
+    /** Returns the server's client URL. */
     String uri() {
         return uri(member);
     }
 
-    /** Where its peers would reach the server. */
+    /** Returns the server's peer URL. */
     String peerUri() {
         return member.peerUrl();
     }
@@ -99,7 +102,7 @@ public final class JetcdScenario {
         lines.add(line);
     }
 
-    /** Waits for an answer and keeps a line of it, or of the failure's text. */
+    /** Waits for a response, and records it or the error message. */
     <T> void print(String label, Future<T> call, Function<T, Object> format) {
         try {
             lines.add(label + ": " + format.apply(call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)));
@@ -113,7 +116,7 @@ public final class JetcdScenario {
         }
     }
 
-    /** Waits for an answer without which the story cannot go on. */
+    /** Waits for a call that must succeed. */
     public static <T> T await(Future<T> call) {
         try {
             return call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -122,7 +125,7 @@ public final class JetcdScenario {
         }
     }
 
-    /** Completes with the first event of that kind a key ever had, perhaps one to come. */
+    /** Returns a future for the first past or future event of this type on a key. */
     CompletableFuture<WatchEvent> event(ByteSequence key, WatchEvent.EventType kind) {
         CompletableFuture<WatchEvent> first = new CompletableFuture<>();
         Watch.Watcher watcher =
@@ -141,7 +144,7 @@ public final class JetcdScenario {
         return first;
     }
 
-    /** Grants a lease of a minute and returns its id. */
+    /** Grants a lease of 60 seconds and returns its ID. */
     long lease() {
         return await(client.getLeaseClient().grant(TIMEOUT_SECONDS)).getID();
     }

@@ -37,9 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * One session of jetcd over every option of its KV and Txn calls, against our server and a real
- * etcd: what it prints is the same. Printed is all that jetcd lets a caller see but cluster id,
- * member id and raft term.
+ * Runs jetcd with every option of its KV and Txn requests against Quorate and etcd, and compares
+ * everything that it exposes except the cluster ID, member ID and Raft term.
  */
 public final class JetcdSessionIT {
     private static final ByteSequence A = bytes("a");
@@ -93,7 +92,7 @@ public final class JetcdSessionIT {
             printer.print("put " + key, kv -> kv.put(bytes(key), bytes("v" + key.length())));
         }
         printer.print("put again", kv -> kv.put(bytes("p/2"), bytes("other")));
-        // Over the limit of a request, within that of a message.
+        // Exceeds the request size limit, but not the gRPC message limit.
         printer.print("put large", kv -> kv.put(A, ByteSequence.from(new byte[1_700_000])));
     }
 
@@ -113,7 +112,7 @@ public final class JetcdSessionIT {
                     kv -> kv.get(A, get().withRevision(revision).withRange(ZERO).build()));
         }
         for (SortTarget target : SortTarget.values()) {
-            // Versions and values have equals, the order of which is up to the server.
+            // Versions and values have ties, whose order is unspecified.
             boolean unique = target != SortTarget.VERSION && target != SortTarget.VALUE;
             for (SortOrder order : SortOrder.values()) {
                 printer.print(
@@ -235,7 +234,7 @@ public final class JetcdSessionIT {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 
-    /** Makes calls one by one and keeps a line for each. */
+    /** Sends requests one at a time and records one line for each. */
     private static final class Printer {
         private static final int TIMEOUT_SECONDS = 60;
 

@@ -25,7 +25,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** jetcd's watches with their options, against our server and a real etcd. */
+/** Compares jetcd's watches and their options on Quorate and etcd. */
 public final class JetcdWatchIT {
     private static final String END = "end";
 
@@ -79,7 +79,7 @@ public final class JetcdWatchIT {
         kv.put(bytes(key), bytes(value)).get();
     }
 
-    /** Up to the key whose value says that it is the end, or to the end of the watch. */
+    /** Collects events until the end marker arrives or the watch fails. */
     private static List<String> watch(Client client, WatchOption option) throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         List<String> lines = new ArrayList<>();

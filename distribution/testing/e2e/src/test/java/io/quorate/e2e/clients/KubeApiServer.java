@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** The process of a kube-apiserver, and a client of it. Any thread. */
+/** A kube-apiserver process and a client for it. Thread-safe. */
 final class KubeApiServer implements AutoCloseable {
     static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 
@@ -35,9 +35,10 @@ final class KubeApiServer implements AutoCloseable {
     private final HttpClient http;
 
     /**
-     * An answer that is not a failure of the server.
+     * An HTTP response.
      *
-     * @param retried whether an attempt before it has failed, which may have been done all the same
+     * @param retried whether an earlier attempt failed, in which case it may still have been
+     *     applied
      */
     record Reply(int status, String body, boolean retried) {
         Object json() {
@@ -45,7 +46,7 @@ final class KubeApiServer implements AutoCloseable {
         }
     }
 
-    /** A config map of the load: it counts its own updates. */
+    /** A ConfigMap of the workload, which counts its own updates. */
     record Item(String name, int count, String version) {
         static Item of(Object json) {
             return new Item(
@@ -55,11 +56,13 @@ final class KubeApiServer implements AutoCloseable {
         }
     }
 
-    /** The items of one moment, by name. */
+    /** The items at one resource version, by name. */
     record Listing(Map<String, Item> items, String version) {}
 
     /**
-     * @param certificates has issued "apiserver"
+     * Starts the process.
+     *
+     * @param certificates must have issued a certificate named "apiserver"
      */
     KubeApiServer(Path program, Path directory, Certificates certificates, String endpoints)
             throws Exception {
@@ -98,7 +101,7 @@ final class KubeApiServer implements AutoCloseable {
                         .start();
     }
 
-    /** What stands at a path of names in parsed JSON; null where the last is missing. */
+    /** Returns the value at a path in parsed JSON, or null if the last field is missing. */
     static Object get(Object json, String... path) {
         Object node = json;
         for (String name : path) node = ((Map<?, ?>) node).get(name);
@@ -111,13 +114,13 @@ final class KubeApiServer implements AutoCloseable {
         }
     }
 
-    /** Makes a call, again and again while the server fails at it. */
+    /** Sends a request, retrying on connection errors and on status 429 or above. */
     Reply call(String method, String path, String body) {
         HttpRequest request = request(path).method(method, BodyPublishers.ofString(body)).build();
         List<Reply> replies = new ArrayList<>();
         Cluster.await(
                 () -> {
-                    assertTrue(process.isAlive(), "the API server has ended; see " + log);
+                    assertTrue(process.isAlive(), "the API server exited; see " + log);
                     replies.add(attempt(request, !replies.isEmpty()));
                     return replies.getLast().status() < 429;
                 },
@@ -136,7 +139,7 @@ final class KubeApiServer implements AutoCloseable {
         }
     }
 
-    /** Lists page by page; begins again when a compaction has come between two pages. */
+    /** Lists with pagination, and restarts if a compaction expires the continue token. */
     Listing list(String selector) {
         Map<String, Item> items = new TreeMap<>();
         String continueToken = "";
@@ -162,7 +165,7 @@ final class KubeApiServer implements AutoCloseable {
         }
     }
 
-    /** The events after a version, for a second. */
+    /** Watches for one second and returns the events after a resource version. */
     List<Object> watch(String selector, String version) {
         Reply reply =
                 call(

@@ -32,9 +32,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A real kube-apiserver on three members with mutual TLS, ours and then etcd's. The same seeded
- * load runs on both while leaders are killed and the API server compacts. {@code
- * src/test/sh/kubernetes.sh} runs it.
+ * Runs a real kube-apiserver on a three-member cluster with mutual TLS, first Quorate and then
+ * etcd. The same seeded workload runs on both while leaders are killed and the API server compacts.
+ * Run it with {@code src/test/sh/kubernetes.sh}.
  */
 @EnabledIfSystemProperty(named = "kube.apiserver", matches = ".+")
 final class KubeApiServerIT {
@@ -58,7 +58,7 @@ final class KubeApiServerIT {
         assertEquals(run("etcd", Binaries.etcd37(), certificates), quorate);
     }
 
-    /** Returns the objects that are there in the end. */
+    /** Runs the workload and returns the objects that exist at the end. */
     private List<String> run(String store, Path executable, Certificates certificates)
             throws Exception {
         Cluster cluster = cluster(executable, certificates);
@@ -76,7 +76,8 @@ final class KubeApiServerIT {
                     "%s: the API server is ready after %.1f s%n", store, seconds(startNanos));
             Map<String, Item> confirmed = runWorkload(store, server, cluster);
 
-            // A list may come from the API server's cache; a single object is read from the store.
+            // A list may be served from the API server's cache, but a single object is read from
+            // the store.
             assertEquals(confirmed, server.list(KubeWriter.LABEL).items());
             for (Item item : confirmed.values()) {
                 assertEquals(
@@ -111,7 +112,10 @@ final class KubeApiServerIT {
         return cluster.start();
     }
 
-    /** Returns what was confirmed to the writers, once a watcher has seen the same. */
+    /**
+     * Runs the writers, waits until the informer has the same view, and returns the acknowledged
+     * objects.
+     */
     private static Map<String, Item> runWorkload(
             String store, KubeApiServer server, Cluster cluster) throws Exception {
         List<KubeWriter> writers =
@@ -157,7 +161,7 @@ final class KubeApiServerIT {
         return confirmed;
     }
 
-    /** The victim is killed, and started again, when a third of the round's writes are done. */
+    /** Runs one round. The victim is killed and restarted after a third of the writes. */
     private static void round(
             List<KubeWriter> writers, int steps, KubeInformer informer, Optional<Member> victim)
             throws Exception {

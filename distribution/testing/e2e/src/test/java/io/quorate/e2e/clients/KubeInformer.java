@@ -11,8 +11,8 @@ import io.quorate.e2e.clients.KubeApiServer.Listing;
 import java.util.Map;
 
 /**
- * Follows the config maps of all writers as a controller does, by a list and then by watches. Each
- * event must be the next one of its object. For one thread.
+ * Tracks the writers' ConfigMaps with list and watch, as a Kubernetes controller does. Each event
+ * must be the next change of its object. Not thread-safe.
  */
 final class KubeInformer {
     Map<String, Item> items;
@@ -34,11 +34,11 @@ final class KubeInformer {
         lists++;
     }
 
-    /** Takes the events of a second. */
+    /** Applies one second's worth of watch events. */
     void poll() {
         for (Object event : server.watch(KubeWriter.LABEL, version)) {
             String type = (String) get(event, "type");
-            // The API server has built its cache anew, and tells its clients to do the same.
+            // The API server has rebuilt its cache and requires clients to list again.
             if (type.equals("ERROR")) list();
             else apply(type, Item.of(get(event, "object")));
         }

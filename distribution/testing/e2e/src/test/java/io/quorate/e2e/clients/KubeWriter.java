@@ -15,8 +15,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Creates, updates and deletes config maps of its own, by a seed, and finds in each list exactly
- * what was confirmed to it. For one thread.
+ * Creates, updates and deletes its own ConfigMaps at random, and checks that each list returns
+ * exactly the acknowledged state. Not thread-safe.
  */
 final class KubeWriter {
     static final String LABEL = "writer";
@@ -71,7 +71,7 @@ final class KubeWriter {
                 CONFIG_MAP.formatted(
                         item.name(), item.version(), name, item.count(), "x".repeat(1000));
         Reply reply = server.call(method, path, body);
-        // Only an earlier attempt of this very write can be in its way.
+        // A conflict can only come from an earlier attempt of this same write.
         if (reply.status() == 409 && reply.retried()) reply = server.call("GET", path(item), "");
         assertEquals(2, reply.status() / 100, reply.body());
         Item written = Item.of(reply.json());

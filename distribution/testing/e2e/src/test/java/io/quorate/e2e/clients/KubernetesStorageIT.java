@@ -19,14 +19,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The packages by which a kube-apiserver keeps its objects, against etcd, our member, and that
- * member behind our proxy: they see the same. Skipped where their program was not built.
+ * Runs kube-apiserver's storage packages against etcd, Quorate, and Quorate behind its gRPC proxy,
+ * and compares the results. Skipped unless the test program has been built.
  */
 @Timeout(300)
 final class KubernetesStorageIT {
     @RegisterExtension final Members members = Members.perTest();
 
-    /** A cache answers lists that have to be fresh only when progress comes, behind all events. */
+    /**
+     * The watch cache can serve a consistent list only if progress notifications arrive after all
+     * preceding events.
+     */
     @Test
     @Tag("GP-05")
     @Tag("WA-25")

@@ -20,9 +20,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The npm package {@code etcd3} with its keys, transactions, watches, leases, locks, elections and
- * maintenance calls, against our server and a real etcd: it sees the same. Skipped where there is
- * no Node.js with npm, or where npm cannot install the package.
+ * Runs the npm package {@code etcd3} (KV, transactions, watches, leases, locks, elections and
+ * maintenance) against Quorate and etcd, and compares the output. Skipped without Node.js and npm,
+ * or if npm cannot install the package.
  */
 final class NodeClientIT {
     private static final Path SCRIPTS = Path.of("src", "test", "node").toAbsolutePath();
@@ -47,7 +47,7 @@ final class NodeClientIT {
         assertEquals(expected, session(directory, members.start("ours", Binaries.quorate())));
     }
 
-    /** The script beside its packages. */
+    /** Installs the script and its dependencies, and returns their directory. */
     private static Path installClient() {
         requireTool("node");
         requireTool("npm");
@@ -87,7 +87,7 @@ final class NodeClientIT {
         } catch (UncheckedIOException e) {
             found = false;
         }
-        Assumptions.assumeTrue(found, "no " + name + " on the path; install Node.js with npm");
+        Assumptions.assumeTrue(found, name + " is not on the PATH; install Node.js with npm");
     }
 
     private static String session(Path directory, Member member) {

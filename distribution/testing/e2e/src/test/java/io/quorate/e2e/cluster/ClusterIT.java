@@ -32,7 +32,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Clusters of processes, driven by the real etcdctl as the manuals of etcd tell. */
+/**
+ * Tests multi-process clusters with etcd's own etcdctl, following the procedures in etcd's
+ * documentation.
+ */
 @Timeout(600)
 final class ClusterIT {
     private static final String LAST_KEY = "z/end";
@@ -63,7 +66,7 @@ final class ClusterIT {
                         .start();
         Exec.Result table = cluster.etcdctl("member", "list", "-w", "table");
         assertEquals(3, count("started", table.stdout()), table.stdout());
-        // The members are asked one after the other; an election in between shows another number.
+        // Members are queried sequentially, so an election in between can show no leader or two.
         cluster.await(() -> {
             Exec.Result status = cluster.etcdctl("endpoint", "status", "--cluster", "-w", "table");
             assertEquals(0, status.exitCode(), status::stderr);
@@ -80,7 +83,7 @@ final class ClusterIT {
         Member killed = cluster.leader();
         long start = System.nanoTime();
         killed.kill();
-        // A write that the old leader took along is not answered.
+        // A write that was forwarded to the dead leader gets no response.
         cluster.await(() ->
                 cluster.etcdctl("put", "after", "kill", "--command-timeout=2s").exitCode() == 0);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
@@ -94,7 +97,7 @@ final class ClusterIT {
 
         replace(cluster, cluster.otherThan(cluster.leader()));
 
-        // All but one are lost for good.
+        // Disaster recovery: all members but one are lost permanently.
         Member last = cluster.member("d");
         for (String name : new String[] {"a", "b", "c"}) {
             if (cluster.member(name) != null) cluster.member(name).kill();
@@ -108,9 +111,9 @@ final class ClusterIT {
 
     private static void replace(Cluster cluster, Member victim) {
         String id = cluster.id(victim);
-        // A member does not count as healthy for five seconds after its start (RC-03).
+        // A member is not considered healthy for the first five seconds after it starts.
         Exec.Result removed = cluster.etcdctlWithRetry("unhealthy cluster", "member", "remove", id);
-        // etcdctl pads ids to 16 places with spaces, and one of 16 ids begins with a zero.
+        // etcdctl pads IDs to 16 characters with spaces, and one ID in 16 has a leading zero.
         assertEquals(
                 1,
                 count("Member +" + id + " removed from cluster", removed.stdout()),
@@ -119,7 +122,7 @@ final class ClusterIT {
         String removalMessage = "the member has been permanently removed from the cluster";
         assertTrue(victim.log().contains(removalMessage), victim::diagnostics);
         assertTrue(victim.log().contains("data-dir used by this member must be removed"));
-        // On its old data it learns the same again.
+        // Restarted on its old data, it discovers again that it was removed.
         victim.launch();
         assertEquals(0, victim.awaitExit(), victim::diagnostics);
         assertEquals(2, count(removalMessage, victim.log()), victim::diagnostics);
@@ -164,13 +167,13 @@ final class ClusterIT {
         for (int i = 0; i < 20; i++) cluster.put("key" + i, "value" + i);
         cluster.awaitSameHash();
 
-        // A minority is down: the others go on, but the cluster must not grow now.
+        // With a minority down, the cluster serves requests but must reject new members.
         Member b = cluster.member("b");
         String disconnectMessage = "lost the connection to peer " + cluster.id(b);
         b.kill();
-        // A write that a dead leader took along times out, as in etcd.
+        // Wait for a leader: as in etcd, a write forwarded to a dead leader times out.
         cluster.leader();
-        // Until the member that is asked has seen it, the cluster may still grow.
+        // A member that has not noticed the failure would still accept the addition.
         for (Member other : List.of(cluster.member("a"), cluster.member("c"))) {
             cluster.await(() -> other.log().contains(disconnectMessage));
         }
@@ -180,7 +183,7 @@ final class ClusterIT {
         assertNotEquals(0, memberAdd.exitCode());
         assertTrue(memberAdd.stderr().contains("etcdserver: unhealthy cluster"), memberAdd::stderr);
 
-        // The majority is down: nothing is written or read, but what may be stale.
+        // With a majority down, only serializable reads succeed.
         Member a = cluster.member("a");
         Member c = cluster.member("c");
         c.pause();
@@ -194,7 +197,8 @@ final class ClusterIT {
                 cluster.etcdctlAt(a, "get", "minority", "--consistency=s", "--print-value-only");
         assertEquals("down", stale.stdout().strip());
 
-        // It goes on by itself; the write that waited too, unless its leader is none any more.
+        // The cluster recovers by itself. The pending write completes too, unless leadership
+        // changed.
         CompletableFuture<Exec.Result> waiting =
                 CompletableFuture.supplyAsync(() ->
                         cluster.etcdctlAt(a, "put", "waited", "yes", "--command-timeout=50s"));
@@ -207,7 +211,7 @@ final class ClusterIT {
         assertEquals("yes", cluster.get(b, "waited"));
         cluster.awaitSameHash();
 
-        // T12: a leader that sleeps through an election answers nothing old afterwards.
+        // A leader that is paused through an election must not serve stale reads afterwards.
         Member pausedLeader = cluster.leader();
         cluster.put("x", "old");
         long paused = System.nanoTime();
@@ -216,7 +220,7 @@ final class ClusterIT {
         cluster.await(() ->
                 cluster.etcdctlAt(survivor, "put", "x", "new", "--command-timeout=10s").exitCode()
                         == 0);
-        // T31: as long as the worst stop of a JVM.
+        // Pause for as long as a worst-case JVM pause.
         cluster.await(() -> System.nanoTime() - paused > TimeUnit.SECONDS.toNanos(5));
         pausedLeader.resume();
         Exec.Result late =
@@ -226,7 +230,7 @@ final class ClusterIT {
         assertEquals("new", cluster.get(pausedLeader, "x"));
         cluster.awaitSameHash();
 
-        // T25: whatever the storage, and whatever happened, watches have told the same.
+        // All watches must have received the same events, regardless of storage plugin and faults.
         cluster.put(LAST_KEY, "");
         for (Thread watcher : watchers) {
             watcher.join(TimeUnit.SECONDS.toMillis(60));
@@ -240,7 +244,7 @@ final class ClusterIT {
         }
     }
 
-    /** Both servers, so that the errors are known to be etcd's. */
+    /** Also runs against etcd, to confirm that the expected errors are etcd's. */
     @ParameterizedTest
     @ValueSource(strings = {"ours", "etcd"})
     @Tag("T16")
@@ -255,7 +259,7 @@ final class ClusterIT {
             String label = "Remote=\"" + cluster.id(cluster.member(down)) + "\"";
             cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 1);
             cluster.member(down).kill();
-            // The end of a process reaches its peers a little later.
+            // Peers notice the failure with a short delay.
             cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 0);
             for (String[] args : List.of(voter, learner)) {
                 Exec.Result added = cluster.etcdctlAt(survivor, args);
@@ -271,7 +275,7 @@ final class ClusterIT {
     @ValueSource(strings = {"ours", "etcd"})
     @Tag("T16")
     void secondConcurrentMembershipChangeTimesOut(String server) {
-        // Followers that are stopped for a moment keep the first change from being committed.
+        // Pausing the followers keeps the first change from being committed.
         Cluster cluster =
                 startCluster(server, "--strict-reconfig-check=false", "--election-timeout=4000");
         Member leader = cluster.leader();
@@ -306,8 +310,7 @@ final class ClusterIT {
         Exec.Result failed = results.get(results.get(0).exitCode() == 0 ? 1 : 0);
         assertEquals(0, applied.exitCode(), () -> applied.stderr() + failed.stderr());
         assertEquals(1, failed.exitCode(), failed::stdout);
-        // etcd says so when the caller has waited enough; the caller may have said it itself by
-        // then.
+        // With etcd, the client's deadline may expire before the server reports its timeout.
         boolean serverTimedOut = failed.stderr().endsWith("Error: etcdserver: request timed out\n");
         boolean clientTimedOut = failed.stderr().endsWith("Error: context deadline exceeded\n");
         assertTrue(serverTimedOut || clientTimedOut && server.equals("etcd"), failed::stderr);

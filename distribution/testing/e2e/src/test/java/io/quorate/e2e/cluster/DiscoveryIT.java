@@ -29,8 +29,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A member of ours and one of the real etcd meet at a service, be it ours or etcd's, and make the
- * same cluster of what they find: its id follows from all addresses and from the token.
+ * A Quorate member and an etcd member use the same discovery service, hosted by either, and must
+ * compute the same cluster ID from the peer URLs and the token.
  */
 @Timeout(300)
 final class DiscoveryIT {
@@ -88,7 +88,10 @@ final class DiscoveryIT {
                 "--discovery=" + token);
     }
 
-    /** {@code etcd discovery start}, as a network has it that cannot reach the public one. */
+    /**
+     * Uses {@code etcd discovery start}, as a network without access to the public discovery
+     * service would.
+     */
     @Test
     @Tag("DS-10")
     @Tag("DS-11")

@@ -25,8 +25,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Members on machines of their own find each other by each way of discovery, at the addresses and
- * ports of etcd's guide to clustering.
+ * Tests each discovery method with members in separate network namespaces, using the addresses and
+ * ports of etcd's clustering guide.
  */
 @Timeout(400)
 final class DiscoveryNetworkIT {
@@ -67,7 +67,7 @@ final class DiscoveryNetworkIT {
         if (network != null) network.close();
     }
 
-    /** The first address of each name is that of a machine where nothing listens. */
+    /** The first address of each name belongs to a host where nothing listens. */
     @ParameterizedTest
     @ValueSource(strings = {"http", "https"})
     @Tag("SD-05")
@@ -96,7 +96,7 @@ final class DiscoveryNetworkIT {
                     .launch();
         }
         assertThreeMembersFormCluster();
-        // A follower asks a page of the leader for this.
+        // A follower forwards the renewal to the leader over HTTP.
         String lease =
                 client.run(etcdctl("--endpoints=10.0.1.10:2379 lease grant 600")).split(" ")[1];
         for (int i = 0; i < 3; i++) {
@@ -145,7 +145,10 @@ final class DiscoveryNetworkIT {
                 "--advertise-client-urls=" + SERVICE);
     }
 
-    /** The service is away at first, goes away in the middle, and is gone at the next start. */
+    /**
+     * The discovery service is down at first, restarts during discovery, and is gone when a member
+     * restarts.
+     */
     private void bootstrapDespiteServiceOutages(Member service) {
         Member first = infra.getFirst();
         service.kill();
@@ -167,7 +170,7 @@ final class DiscoveryNetworkIT {
         assertHasKey(0);
     }
 
-    /** The machines' own resolver is asked, as {@code /etc/resolv.conf} names it. */
+    /** Uses the system resolver configured in {@code /etc/resolv.conf}. */
     @Test
     @Tag("DN-04")
     @Tag("SD-18")
@@ -211,7 +214,7 @@ final class DiscoveryNetworkIT {
         eventually(member, "get key", "key\nvalue");
     }
 
-    /** An election may be under way. */
+    /** Retries, because an election may be in progress. */
     private void eventually(int member, String args, String expected) {
         String command = etcdctl("--endpoints=10.0.1.1" + member + ":2379 " + args);
         Cluster.await(

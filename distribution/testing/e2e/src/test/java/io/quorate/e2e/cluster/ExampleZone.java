@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * The name server of a {@link NamespaceNetwork}, with the records of etcd's guide to clustering.
- * Each answer has another order; {@code infra1} has two addresses, and {@code infra2} has none
- * until a line comes on the standard input.
+ * The DNS server of a {@link NamespaceNetwork}, with the records of etcd's clustering guide. It
+ * rotates the order of records in each response. {@code infra1} has two addresses, and {@code
+ * infra2} has none until a line arrives on standard input.
  */
 final class ExampleZone {
     private ExampleZone() {}
 
-    /** The command that starts it. */
+    /** Returns the command that starts this server. */
     static String command() throws URISyntaxException {
         return "%s/bin/java -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp %s:%s %s"
                 .formatted(

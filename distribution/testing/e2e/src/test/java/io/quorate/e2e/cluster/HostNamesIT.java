@@ -45,7 +45,7 @@ final class HostNamesIT {
         return keys;
     }
 
-    /** The trust comes from SSL_CERT_FILE alone. */
+    /** The CA is configured only through SSL_CERT_FILE. */
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2", "rafthttp"})
     void clusterFormsOverTlsWithUnderscoresUpperCaseAndTrailingDot(String transport)
@@ -140,7 +140,10 @@ final class HostNamesIT {
         return response.stdout();
     }
 
-    /** The gateway dials once per client connection, so a cached result would show at once. */
+    /**
+     * The gateway dials once per client connection, so a cached result would be noticed
+     * immediately.
+     */
     @Test
     void gatewayResolvesTheEndpointForEachConnection() throws Exception {
         Path hosts = members.newDirectory("dns").resolve("hosts");

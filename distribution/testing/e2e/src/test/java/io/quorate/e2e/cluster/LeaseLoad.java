@@ -39,7 +39,7 @@ final class LeaseLoad implements AutoCloseable {
     private static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) / 3 / SLICES;
     private static final int CONCURRENT_GRANTS = 100;
 
-    /** Leaves the IDs below to other tests. */
+    /** Lower IDs are reserved for other tests. */
     private static final long FIRST_ID = 1_000_000;
 
     private final Channel channel;

@@ -14,25 +14,25 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Machines at a switch, as network namespaces of Linux at a bridge: each has its own addresses and
- * all ports, and none has a way out. They lie in a user namespace, so root is not needed and
- * nothing stays behind. One thread.
+ * An isolated network of hosts, built from Linux network namespaces on a bridge. Each host has its
+ * own addresses and ports. A user namespace makes root unnecessary and leaves nothing behind. Not
+ * thread-safe.
  */
 final class NamespaceNetwork implements AutoCloseable {
-    /** The address that every machine has in its {@code /etc/resolv.conf}. */
+    /** The name server in every host's {@code /etc/resolv.conf}. */
     static final String NAME_SERVER = "10.0.1.53";
 
     private static final String TOOLS = "PATH=$PATH:/usr/sbin:/sbin; ";
     private static final String UNSHARE = "unshare --map-root-user --net --mount";
 
-    /** Keeps its namespaces until it is killed, or the test's process ends. */
+    /** A command that holds its namespaces until it is killed or the test JVM exits. */
     private static final String HOLD_NAMESPACES = " sh -c 'echo ready; exec cat'";
 
     private final List<Process> processes = new ArrayList<>();
     private final Path directory;
     private final Host bridgeHost;
 
-    /** Skips the test where the system allows no such network. */
+    /** Creates the network, or skips the test if the system does not permit it. */
     NamespaceNetwork(Path directory) throws IOException {
         this.directory = directory;
         Path resolver =
@@ -49,12 +49,12 @@ final class NamespaceNetwork implements AutoCloseable {
                         "");
         assumeTrue(
                 probe.exitCode() == 0,
-                "no network namespaces with iproute2 here: " + probe.stderr());
+                "network namespaces or iproute2 are unavailable: " + probe.stderr());
         bridgeHost = new Host(start(UNSHARE + HOLD_NAMESPACES).pid());
         bridgeHost.run(setUp);
     }
 
-    /** A new machine with an address of 10.0.1.0/24. */
+    /** Adds a host with an address in 10.0.1.0/24. */
     Host addHost(String address) throws IOException {
         Host host = new Host(bridgeHost.start("unshare --net" + HOLD_NAMESPACES).pid());
         bridgeHost.run(
@@ -67,7 +67,7 @@ final class NamespaceNetwork implements AutoCloseable {
         return host;
     }
 
-    /** The namespaces of one process. */
+    /** One host, represented by the namespaces of a process. */
     final class Host {
         private final long pid;
         private final String enter;
@@ -78,7 +78,9 @@ final class NamespaceNetwork implements AutoCloseable {
                     "nsenter --target " + pid + " --user --net --mount --preserve-credentials ";
         }
 
-        /** Runs commands of the shell here, which must succeed; what they print. */
+        /**
+         * Runs shell commands on this host, asserts that they succeed, and returns their output.
+         */
         String run(String commands) {
             Exec.Result result = tryRun(commands);
             assertEquals(0, result.exitCode(), () -> commands + ": " + result.stderr());
@@ -89,12 +91,15 @@ final class NamespaceNetwork implements AutoCloseable {
             return Exec.run(shell(enter + "sh -e"), Map.of(), commands);
         }
 
-        /** Starts a command here and waits for its first line, {@code ready}. */
+        /** Starts a command on this host and waits for its first line, {@code ready}. */
         Process start(String command) throws IOException {
             return NamespaceNetwork.this.start(enter + command);
         }
 
-        /** An executable file that runs a command here, with its own arguments behind it. */
+        /**
+         * Returns an executable script that runs a command on this host with the script's arguments
+         * appended.
+         */
         Path wrapperScript(String command) throws IOException {
             Path script = Files.createTempFile(directory, "program", "");
             Files.writeString(script, "#!/bin/sh\nexec " + enter + command + " \"$@\"\n");

@@ -193,7 +193,7 @@ final class ProductionCluster implements AutoCloseable {
                 maintenance(leader())
                         .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
             } catch (StatusRuntimeException e) {
-                // An election came in between.
+                // An election intervened; retry.
             }
             return leader() == to;
         });

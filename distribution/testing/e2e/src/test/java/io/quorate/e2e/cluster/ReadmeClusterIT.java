@@ -28,17 +28,14 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The section of the README on clusters, typed in as it stands there, but for the ports; {@code
- * etcdctl} is etcd's own.
- */
+/** Runs the README's cluster section verbatim, except for the ports, with etcd's own etcdctl. */
 @Timeout(300)
 final class ReadmeClusterIT {
     private static final Path README = Path.of("../../../docs/getting-started/local-cluster.md");
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
     private static final Pattern PORT = Pattern.compile("(127\\.0\\.0\\.1:)(\\d+)");
 
-    /** A row of the table of states: an endpoint that leads and is no learner. */
+    /** Matches the row of the status table for a member that is the leader and not a learner. */
     private static final String LEADER =
             "(?m)^.*http://127\\.0\\.0\\.1:(\\d+) .*\\btrue\\b.*\\bfalse\\b.*$";
 
@@ -74,7 +71,7 @@ final class ReadmeClusterIT {
         Map<String, String> outputs = new HashMap<>();
         for (int i = 1; i < lines.length; i++) {
             String line = lines[i];
-            // Again after an election, which any of them may meet on a slow machine.
+            // Retry, because any command may hit an election on a slow machine.
             await(() -> {
                 Exec.Result result = sh(endpoints, line);
                 outputs.put(line, result.stdout());
@@ -85,7 +82,7 @@ final class ReadmeClusterIT {
         assertEquals(3, count("\\bstarted\\b", outputs.get("etcdctl member list -w table")));
         String status = outputs.get(STATUS);
 
-        // "Kill one, even the leader: reads and writes go on."
+        // Reads and writes must continue after the leader is killed.
         Matcher leader = Pattern.compile(LEADER).matcher(status);
         assertTrue(leader.find(), status);
         kill(Integer.parseInt(leader.group(1)));
@@ -97,7 +94,7 @@ final class ReadmeClusterIT {
                         .equals("again"));
     }
 
-    /** The commands of the section, with free ports and the programs' places. */
+    /** Returns the section's code blocks, with free ports substituted. */
     private List<String> blocks() throws IOException {
         String text = Files.readString(README);
         int begin = text.indexOf("## Start the members");
@@ -126,7 +123,7 @@ final class ReadmeClusterIT {
         processes.add(builder.directory(directory.toFile()).start());
     }
 
-    /** The process that was told to listen for clients there. */
+    /** Kills the process that listens for clients on this port. */
     private void kill(int port) {
         for (Process process : processes) {
             String command = process.info().commandLine().orElse("");
@@ -135,7 +132,7 @@ final class ReadmeClusterIT {
                 return;
             }
         }
-        throw new AssertionError("nobody listens on " + port);
+        throw new AssertionError("no member listens on port " + port);
     }
 
     private Exec.Result sh(String preamble, String command) {
@@ -153,7 +150,7 @@ final class ReadmeClusterIT {
                 for (int i = 0; i < processes.size(); i++) {
                     logs.append(Files.readString(directory.resolve("log" + i)));
                 }
-                throw new AssertionError("it did not become so\n" + logs);
+                throw new AssertionError("timed out waiting for a condition\n" + logs);
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
         }

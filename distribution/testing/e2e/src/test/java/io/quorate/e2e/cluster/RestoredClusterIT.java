@@ -34,9 +34,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A snapshot becomes a smaller cluster at the addresses of the old one, while a member of the old
- * one, which knows these addresses, lives on. A real etcd is put through the same, so that what is
- * said is known to be etcd's.
+ * Restores a snapshot as a smaller cluster on the old addresses while one member of the old
+ * cluster, which still dials them, keeps running. The same scenario runs against etcd to confirm
+ * the expected messages.
  */
 @Timeout(300)
 final class RestoredClusterIT {
@@ -44,12 +44,12 @@ final class RestoredClusterIT {
     private static final String MISMATCH = "cluster ID mismatch";
     private static final int KEYS = 30;
 
-    /** A member that nobody leads tries to be elected within this time. */
+    /** A member without a leader starts an election within this time. */
     private static final long ELECTION_SECONDS = 2;
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** What was known before there was only one member left. */
+    /** The state of the old cluster when the snapshot was taken. */
     private record OldCluster(Set<String> ids, String cluster, String stored, Path snapshot) {}
 
     @ParameterizedTest
@@ -78,7 +78,7 @@ final class RestoredClusterIT {
             assertClustersIgnoreEachOther(cluster, survivor, old, List.of(a), 0);
             a.kill();
         }
-        // With their old token members have their old ids too.
+        // With the old token, the restored members also get their old IDs.
         List<Member> restored = List.of(a, b);
         restore(tool, old, OLD_TOKEN, restored);
         assertClustersIgnoreEachOther(cluster, survivor, old, restored, 2);
@@ -112,7 +112,9 @@ final class RestoredClusterIT {
         return old;
     }
 
-    /** Starts the new cluster beside the old member, and neither has to do with the other. */
+    /**
+     * Starts the restored cluster and asserts that it and the old member do not affect each other.
+     */
     private static void assertClustersIgnoreEachOther(
             Cluster cluster, Member survivor, OldCluster old, List<Member> restored, int oldIds) {
         Member first = restored.getFirst();
@@ -129,7 +131,7 @@ final class RestoredClusterIT {
             assertEquals(ids, ids(cluster, member));
             assertEquals(old.stored(), dumpKeys(cluster, member));
         }
-        // Elections of its own, on a machine that is short of processors, are not that many.
+        // Polls, because a busy machine may occasionally cause an election of its own.
         cluster.await(() -> isTermStableForElectionTimeout(cluster, first));
         assertTrue(survivor.isAlive(), survivor::diagnostics);
         Exec.Result zombie =
@@ -139,7 +141,7 @@ final class RestoredClusterIT {
         assertEquals("", serializableGet(cluster, survivor, "after"));
     }
 
-    /** A member that disturbs a cluster with elections does so in each such time. */
+    /** A disruptive member would raise the term within every election timeout. */
     private static boolean isTermStableForElectionTimeout(Cluster cluster, Member first) {
         String term = statusField(cluster, first, "raft_term");
         long start = System.nanoTime();
@@ -149,7 +151,7 @@ final class RestoredClusterIT {
         return term.equals(statusField(cluster, first, "raft_term"));
     }
 
-    /** Its data count, and not what the flags tell of the new cluster. */
+    /** The data directory takes precedence over flags that name the new cluster. */
     private static void assertRejectedWithOldData(Cluster cluster, Member survivor, Member first) {
         survivor.kill();
         CompletableFuture<String> mismatchLogged = survivor.whenLogged(MISMATCH);
@@ -161,7 +163,7 @@ final class RestoredClusterIT {
         survivor.kill();
     }
 
-    /** Nobody has added it. */
+    /** The member was never added to the new cluster. */
     private static void assertRejectedWithoutData(Member survivor) throws IOException {
         delete(survivor.dataDir());
         survivor.launch();
@@ -170,7 +172,7 @@ final class RestoredClusterIT {
         assertTrue(survivor.log().contains("member count is unequal"), survivor::diagnostics);
     }
 
-    /** Where members of the old cluster had their data, those of the new one have theirs. */
+    /** Restores the snapshot into the data directories of the old members. */
     private static void restore(Path tool, OldCluster old, String token, List<Member> all)
             throws IOException {
         for (Member member : all) {
@@ -198,7 +200,7 @@ final class RestoredClusterIT {
                 .collect(Collectors.joining(","));
     }
 
-    /** Gives the old member the flags of one that was added. */
+    /** Gives the old member the flags of a member that joins the new cluster. */
     private static void configureAsJoining(Member survivor, List<Member> restored) {
         List<Member> all = new ArrayList<>(restored);
         all.add(survivor);
@@ -212,7 +214,7 @@ final class RestoredClusterIT {
         for (int i = 0; i < restored.size(); i++) restored.get(i).await(ready.get(i));
     }
 
-    /** The ids of the members, as one of them lists them. */
+    /** Returns the member IDs as one member lists them. */
     private static Set<String> ids(Cluster cluster, Member member) {
         Exec.Result list = cluster.etcdctlAt(member, "member", "list", "--command-timeout=30s");
         assertEquals(0, list.exitCode(), () -> list.stderr() + member.diagnostics());
@@ -222,7 +224,7 @@ final class RestoredClusterIT {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** All keys, values, revisions and versions. */
+    /** Returns all keys with their values, revisions and versions. */
     private static String dumpKeys(Cluster cluster, Member member) {
         Exec.Result all = cluster.etcdctlAt(member, "get", "", "--prefix", "-w", "fields");
         assertEquals(0, all.exitCode(), () -> all.stderr() + member.diagnostics());
@@ -230,7 +232,7 @@ final class RestoredClusterIT {
         return all.stdout().replaceAll("\"(ClusterID|MemberID|RaftTerm)\" : \\d+\n", "");
     }
 
-    /** What a member has, whether or not it is led. */
+    /** Reads a key from a member's local state, even without a leader. */
     private static String serializableGet(Cluster cluster, Member member, String key) {
         return cluster.etcdctlAt(member, "get", key, "--consistency=s", "--print-value-only")
                 .stdout();

@@ -39,9 +39,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * A follower that was away until the log no longer reaches back to it takes the whole state over a
- * slow link, while clients write at the leader: nobody else may notice. All members have a small
- * heap, so that neither end can hold what is sent.
+ * A follower that has fallen behind the log's retention receives a snapshot over a throttled link
+ * while clients write to the leader. The writes must be unaffected. All members have a small heap,
+ * so that with a large enough data set neither side can buffer the snapshot.
  */
 @Timeout(3600)
 final class SlowSnapshotIT {
@@ -49,7 +49,7 @@ final class SlowSnapshotIT {
     private static final String STORAGE = System.getProperty("quorate.t17.storage", "file");
     private static final String TRANSPORT = System.getProperty("quorate.t17.transport", "tcp");
 
-    /** 16 seconds for the size of the build, 100 for very large ones. */
+    /** The transfer takes 16 seconds at the default size, and 100 seconds for very large ones. */
     private static final long BYTES_PER_SECOND = (long) Math.max(3, MEGABYTES / 100) << 20;
 
     private static final long TRANSFER_SECONDS = ((long) MEGABYTES << 20) / BYTES_PER_SECOND;
@@ -64,7 +64,7 @@ final class SlowSnapshotIT {
     private final HttpClient http = HttpClient.newHttpClient();
     private final AtomicBoolean stopped = new AtomicBoolean();
 
-    /** One that was answered. */
+    /** A completed put. */
     private record Put(long startNanos, long nanos) {}
 
     @Test
@@ -75,7 +75,7 @@ final class SlowSnapshotIT {
         Map<String, String> heap = Map.of("QUORATE_JAVA_OPTS", "-Xmx256m");
         String[] flags = {
             "--quota-backend-bytes=8589934592",
-            // A leader that loses some seconds to other processes is no matter of the snapshot.
+            // Keeps CPU starvation by other processes from causing an election.
             "--election-timeout=10000",
             "--snapshot-count=100",
             "--snapshot-catchup-entries=10"
@@ -89,9 +89,9 @@ final class SlowSnapshotIT {
             long start = System.nanoTime();
             fill(first);
             System.out.printf(
-                    "snapshot to a slow reader: %d MiB in values of 64 KiB written in %.1f s%n",
+                    "slow snapshot: wrote %d MiB in 64 KiB values in %.1f s%n",
                     MEGABYTES, seconds(System.nanoTime() - start));
-            // Elections while the disk is filled are not what is tried here.
+            // Look up the leader again; an election while filling is irrelevant to this test.
             catchUp(cluster, leader(cluster), follower);
         } finally {
             stopped.set(true);
@@ -129,8 +129,7 @@ final class SlowSnapshotIT {
         double transfer = seconds(transferEnd - transferStart);
         long bytes = cluster.bytesTransferred(leader, follower);
         System.out.printf(
-                "snapshot to a slow reader: %.1f MiB in %.1f s; at most resident: leader %d MiB,"
-                        + " reader %d MiB%n",
+                "slow snapshot: %.1f MiB in %.1f s; peak RSS: leader %d MiB, follower %d MiB%n",
                 bytes / 1048576.0, transfer, peakMemory.leader >> 20, peakMemory.follower >> 20);
         double longestBefore = longest("before", puts, Long.MIN_VALUE, transferStart);
         double longestDuring = longest("during", puts, transferStart, transferEnd);
@@ -139,21 +138,26 @@ final class SlowSnapshotIT {
         assertEquals(before.getLeader(), status(leader).getLeader());
         assertEquals(elections, metric(leader, "etcd_server_leader_changes_seen_total"));
         assertEquals(0, metric(leader, "etcd_network_snapshot_send_failures"));
-        assertTrue(bytes >= (long) VALUES * VALUE_BYTES, "it was not the whole state");
-        assertTrue(transfer > TRANSFER_SECONDS / 2.0, "it was not slow");
-        // A put that waits for the reader waits for most of the transfer.
+        assertTrue(
+                bytes >= (long) VALUES * VALUE_BYTES, "less than the whole state was transferred");
+        assertTrue(transfer > TRANSFER_SECONDS / 2.0, "the transfer was not throttled");
+        // A put that is blocked by the follower would take most of the transfer time.
         assertTrue(
                 longestDuring < transfer / 2,
-                "a put took " + longestDuring + " s, and before it " + longestBefore);
+                "a put took "
+                        + longestDuring
+                        + " s during the transfer, and at most "
+                        + longestBefore
+                        + " s before it");
 
         assertSameState(leader, follower);
         assertEquals(
                 sent + 1,
                 metric(leader, "etcd_network_snapshot_send_success"),
-                "the log was kept, so that entries did the rest");
+                "the log must be retained so that one snapshot suffices");
     }
 
-    /** The most memory that the two processes were seen with. */
+    /** The highest observed resident memory of the two processes. */
     private static final class PeakMemory {
         private long leader;
         private long follower;
@@ -187,7 +191,7 @@ final class SlowSnapshotIT {
         }
     }
 
-    /** False when a disk that is busy for long kept it from being answered. */
+    /** Returns false if the put timed out, as it may on a busy disk. */
     private static boolean tryPut(Client client, PutRequest put) {
         try {
             return client.kv().put(put).hasHeader();
@@ -197,7 +201,7 @@ final class SlowSnapshotIT {
         }
     }
 
-    /** One put after the other until told to stop; ends with the error of the first that fails. */
+    /** Puts sequentially until stopped, and throws on the first failure. */
     private void write(FaultInjectingCluster.Node leader, List<Put> puts) {
         Random random = new Random(WRITERS);
         try (Client client = clientWithoutTimeout(leader)) {
@@ -220,7 +224,10 @@ final class SlowSnapshotIT {
                 .build();
     }
 
-    /** In seconds, of the puts that were under way in this time; there must be some. */
+    /**
+     * Returns the maximum latency in seconds of the puts that overlap the interval. There must be
+     * at least one.
+     */
     private static double longest(String phase, List<Put> puts, long from, long to) {
         long[] nanos =
                 puts.stream()
@@ -232,13 +239,12 @@ final class SlowSnapshotIT {
         assertTrue(nanos.length > 0, "no put " + phase + " the transfer");
         double longest = seconds(nanos[nanos.length - 1]);
         System.out.printf(
-                "snapshot to a slow reader: %d puts %s the transfer, median %.1f ms,"
-                        + " longest %.1f ms%n",
+                "slow snapshot: %d puts %s the transfer, median %.1f ms, max %.1f ms%n",
                 nanos.length, phase, seconds(nanos[nanos.length / 2]) * 1000, longest * 1000);
         return longest;
     }
 
-    // ---- what members tell
+    // ---- member state
 
     private static void assertSameState(
             FaultInjectingCluster.Node leader, FaultInjectingCluster.Node follower) {
@@ -267,7 +273,7 @@ final class SlowSnapshotIT {
         }
     }
 
-    /** It waits as long as the member does. */
+    /** Returns a client that is limited only by the server's timeouts. */
     private static Client clientWithoutTimeout(FaultInjectingCluster.Node node) {
         return Client.connect(ClientConfig.of(node.endpoint()));
     }
@@ -283,7 +289,7 @@ final class SlowSnapshotIT {
         return found.getFirst();
     }
 
-    /** The sum over all labels; 0 where there are none yet. */
+    /** Returns a metric summed over all label sets, or 0 if it has no samples yet. */
     private double metric(FaultInjectingCluster.Node node, String name) {
         HttpRequest get =
                 HttpRequest.newBuilder(URI.create("http://" + node.endpoint() + "/metrics"))
@@ -304,7 +310,7 @@ final class SlowSnapshotIT {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("it did not become so in " + seconds + " s");
+                throw new AssertionError("the condition was not met within " + seconds + " s");
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
         }

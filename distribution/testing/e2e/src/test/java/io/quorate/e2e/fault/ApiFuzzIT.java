@@ -323,7 +323,7 @@ final class ApiFuzzIT {
 
     // ---- requests
 
-    /** Returns the operations of one round, each as often as its weight says. */
+    /** Returns the operations of one round, each repeated according to its weight. */
     private List<Operation> operations() {
         var v3 = new FuzzV3Requests(values, cluster);
         var v2 = new FuzzV2Requests(values, cluster);

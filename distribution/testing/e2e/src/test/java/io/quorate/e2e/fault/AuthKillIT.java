@@ -52,13 +52,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Auth goes on and off and roles change while clients write and members are killed (SIGKILL). What
- * was answered is what has happened, and all members end with the same keys, users and roles: an
- * entry that was committed under other rights than it is applied with would part them for ever.
+ * Toggles auth and changes roles while clients write and members are killed with SIGKILL.
+ * Acknowledged writes must be applied, rejected ones must not, and all members must end with the
+ * same keys, users and roles. Members that authorized a log entry differently would diverge
+ * permanently.
  *
- * <p>{@code -Dauth.kills=100} is a long run, {@code -Dseed=N} repeats the order of changes and
- * kills. Changes and kills are paced by writes, so that there are as many around each on any
- * machine.
+ * <p>{@code -Dauth.kills=100} makes a long run, and {@code -Dseed=N} repeats the order of changes
+ * and kills. Both are paced by the number of writes, so coverage does not depend on machine speed.
  */
 @Timeout(7200)
 final class AuthKillIT {
@@ -86,7 +86,7 @@ final class AuthKillIT {
     void membersAgreeOnPermissionsAcrossAuthChangesAndKills() throws Exception {
         System.out.printf("auth kill test: -Dseed=%d -Dauth.kills=%d%n", SEED, KILLS);
         List<String> storage = List.of("file", "xodus", "file");
-        // The lowest cost: clients log in after each change, and that is not what is tested.
+        // Use the lowest bcrypt cost, because clients authenticate again after every change.
         try (FaultInjectingCluster cluster =
                 new FaultInjectingCluster(members, "tcp", storage, "--bcrypt-cost=4")) {
             Client root = client(cluster, "root");
@@ -106,7 +106,7 @@ final class AuthKillIT {
             stopped = true;
             for (Thread thread : threads) thread.join();
             System.out.printf(
-                    "auth kill test: %d writes (%d/s), %d refused, %d changes, %d kills%n",
+                    "auth kill test: %d writes (%d/s), %d rejected, %d changes, %d kills%n",
                     writes.get(),
                     writes.get() * 1_000_000_000L / (System.nanoTime() - start),
                     rejections.get(),
@@ -127,7 +127,7 @@ final class AuthKillIT {
             awaitWrites(WRITES_BETWEEN_KILLS);
             var victim = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
             victim.kill();
-            // The others go on meanwhile, and it comes back far behind or not.
+            // The others keep writing, so the victim returns with a random lag.
             awaitWrites(random.nextInt(WRITES_BETWEEN_KILLS));
             victim.start();
         }
@@ -196,7 +196,7 @@ final class AuthKillIT {
         }
     }
 
-    /** Again after an election; the first may have been done though nobody was told. */
+    /** Retries across elections. "Already exists" means that an earlier attempt was applied. */
     private static <Q, S> void ensureApplied(
             Client client, MethodDescriptor<Q, S> method, Q request) {
         until(() -> {
@@ -205,7 +205,7 @@ final class AuthKillIT {
         });
     }
 
-    /** Each change may be in vain, as when it is the second of its kind. */
+    /** Makes random auth changes. Some fail, for example when they repeat the previous change. */
     private void changeAuthRandomly(Client root) {
         Random random = new Random(SEED + 1);
         while (!stopped) {
@@ -270,7 +270,7 @@ final class AuthKillIT {
         }
     }
 
-    /** Writes ever greater numbers to a key of its own. */
+    /** Writes increasing numbers to its own key. */
     private final class Writer implements Runnable {
         final String key;
         final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
@@ -299,14 +299,14 @@ final class AuthKillIT {
                         rejected.add(number);
                         rejections.incrementAndGet();
                     }
-                    // Nobody knows.
+                    // The outcome is unknown.
                     default -> {}
                 }
             }
         }
     }
 
-    // ---- the judge
+    // ---- verification
 
     private static void verifyHistory(Client root, List<Writer> writers) {
         until(() -> status(() -> root.kv().put(LAST_KEY, "")).isOk());
@@ -332,15 +332,18 @@ final class AuthKillIT {
             assertEquals(
                     values.stream().sorted().distinct().toList(),
                     values,
-                    "in order, and each once");
-            assertTrue(Set.copyOf(values).containsAll(writer.acknowledged), "a write is lost");
+                    "writes must be applied in order and at most once");
+            assertTrue(
+                    Set.copyOf(values).containsAll(writer.acknowledged),
+                    "an acknowledged write was lost");
             for (long value : values) {
-                assertFalse(writer.rejected.contains(value), "a refused write was done: " + value);
+                assertFalse(
+                        writer.rejected.contains(value), "a rejected write was applied: " + value);
             }
         }
     }
 
-    /** Each member is asked by itself, and answers once it has all that the others have. */
+    /** Compares the state of each member after a linearizable read has brought it up to date. */
     private static void assertMembersAgree(FaultInjectingCluster cluster) {
         Set<String> states = new HashSet<>();
         for (FaultInjectingCluster.Node node : cluster.nodes()) {

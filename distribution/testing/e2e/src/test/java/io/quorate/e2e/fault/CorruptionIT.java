@@ -35,19 +35,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * One bit of a killed member's files is another when it starts again: it refuses to start, or stops
- * when it meets the damage, or the bit does not matter and its HashKV is what it was. It never
- * serves other data.
+ * Flips one bit in the files of a killed member and restarts it. The member must fail to start,
+ * exit when it reads the corrupted data, or return its original HashKV. It must never serve wrong
+ * data.
  *
- * <p>{@code -Ddamages=200} is the long run; {@code -Dseed=N} chooses the same bits, as far as the
- * files are the same.
+ * <p>{@code -Ddamages=200} makes a long run. {@code -Dseed=N} selects the same bits if the files
+ * are the same.
  */
 final class CorruptionIT {
     private static final int BIT_FLIPS = Integer.getInteger("damages", 8);
     private static final int WRITES = 600;
     private static final int KEYS = 150;
 
-    /** Written last: a damaged end of the log is taken for a torn write, and cut off. */
+    /**
+     * Extra writes that are not verified: corruption at the end of the WAL looks like a torn write
+     * and is truncated.
+     */
     private static final int TRAILING_WRITES = 10;
 
     @RegisterExtension final Members members = Members.perTest();
@@ -57,7 +60,7 @@ final class CorruptionIT {
     @Tag("T21")
     void corruptedDataIsNeverServed(String plugin) throws IOException {
         long seed = Long.getLong("seed", System.nanoTime());
-        System.out.println("damage test: -Ddamages=" + BIT_FLIPS + " -Dseed=" + seed);
+        System.out.println("corruption test: -Ddamages=" + BIT_FLIPS + " -Dseed=" + seed);
         Random random = new Random(seed);
         Member member = create("whole", plugin);
         member.start();
@@ -83,7 +86,7 @@ final class CorruptionIT {
             if (detectsCorruption(corrupted, expected)) detected++;
             corrupted.kill();
         }
-        assertTrue(detected > 0, "no damage was ever noticed");
+        assertTrue(detected > 0, "no corruption was detected in any run");
     }
 
     private Member create(String name, String plugin) {
@@ -96,7 +99,10 @@ final class CorruptionIT {
                 "--snapshot-catchup-entries=50");
     }
 
-    /** Whether the member did not start, or stopped; otherwise it must have the expected data. */
+    /**
+     * Returns true if the member fails to start or exits. Otherwise asserts that its data is
+     * intact.
+     */
     private static boolean detectsCorruption(Member member, HashKVResponse expected) {
         CompletableFuture<String> ready = member.whenReady();
         member.launch();
@@ -139,7 +145,7 @@ final class CorruptionIT {
         }
     }
 
-    /** Flips a bit of a byte that is not 0, for files are longer than what is in them. */
+    /** Flips a bit in a non-zero byte, because files are preallocated with zeros. */
     private static String flipOneBit(Path directory, Random random) throws IOException {
         List<Path> files = new ArrayList<>();
         try (Stream<Path> paths = Files.walk(directory)) {

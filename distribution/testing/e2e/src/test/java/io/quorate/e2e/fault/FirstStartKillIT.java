@@ -36,7 +36,7 @@ final class FirstStartKillIT {
 
     /** One kill and restart. */
     private interface Round {
-        /** Returns false if the member served before it reached the step. */
+        /** Returns false if the member became ready before it reached the step. */
         boolean run(int step) throws Exception;
     }
 

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** See {@link FullDiskScenario}; skipped where mounting is not allowed. */
+/**
+ * Runs {@link FullDiskScenario} on each persistent storage plugin. Skipped if mounting is not
+ * permitted.
+ */
 final class FullDiskIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -27,8 +27,8 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A file system that is really full: the member refuses writes and goes on to serve reads; with
- * more space it takes writes again, and has all that it acknowledged. Needs the right to mount.
+ * Fills a real file system. The member must reject writes but keep serving reads, accept writes
+ * again once there is space, and keep every acknowledged write. Requires permission to mount.
  */
 public final class FullDiskScenario {
     private static final int VALUE_BYTES = 256 << 10;
@@ -36,7 +36,7 @@ public final class FullDiskScenario {
 
     private FullDiskScenario() {}
 
-    /** False, and nothing done, where mounting is not allowed. */
+    /** Runs the scenario. Returns false without running it if mounting is not permitted. */
     public static boolean runScenario(Members members, Path executable, String log, String state) {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("full disk test: -Dseed=" + seed);
@@ -62,7 +62,8 @@ public final class FullDiskScenario {
                 run("mount", "-o", "remount,size=512m", directory.toString());
                 assertTrue(
                         isRejectedForSpace(client, seed),
-                        "until the alarm is cleared" + member.diagnostics());
+                        "writes must be rejected until the alarm is cleared"
+                                + member.diagnostics());
                 Cluster.await(
                         () -> {
                             alarms(client, AlarmAction.DEACTIVATE);
@@ -90,7 +91,9 @@ public final class FullDiskScenario {
                         List.of("mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", "" + directory),
                         Map.of(),
                         "");
-        if (result.exitCode() != 0) System.out.println("no small file system: " + result.stderr());
+        if (result.exitCode() != 0) {
+            System.out.println("cannot mount a small file system: " + result.stderr());
+        }
         return result.exitCode() == 0;
     }
 
@@ -99,21 +102,22 @@ public final class FullDiskScenario {
         assertEquals(0, result.exitCode(), result.stderr());
     }
 
-    /** Puts until there is no space; how many were acknowledged. */
+    /** Puts until the disk is full, and returns the number of acknowledged puts. */
     private static int fill(EtcdClient client, Member member, long seed) {
         for (int i = 0; i < MAX_PUTS; i++) {
             try {
                 put(client, i, seed);
             } catch (StatusRuntimeException failure) {
-                // The one that finds the disk full waits for space, and ends like any that is late.
+                // The put that fills the disk waits for space and then fails with an ordinary
+                // timeout.
                 Cluster.await(() -> isRejectedForSpace(client, seed), member::diagnostics);
                 return i;
             }
         }
-        throw new AssertionError("the disk is larger than it should be" + member.diagnostics());
+        throw new AssertionError("the disk did not fill up" + member.diagnostics());
     }
 
-    /** Whether a put is refused for want of space, in etcd's words. */
+    /** Returns whether a put fails with etcd's "database space exceeded" error. */
     private static boolean isRejectedForSpace(EtcdClient client, long seed) {
         try {
             put(client, -1, seed);
@@ -124,7 +128,7 @@ public final class FullDiskScenario {
         }
     }
 
-    /** Asks for the alarms, or clears them; how many there are, or were. */
+    /** Lists or clears the alarms, and returns how many were active. */
     private static int alarms(EtcdClient client, AlarmAction action) {
         AlarmRequest.Builder request =
                 AlarmRequest.newBuilder().setAction(AlarmAction.GET).setAlarm(AlarmType.NOSPACE);

@@ -149,7 +149,7 @@ final class FuzzCluster implements AutoCloseable {
             token = "";
             token = admin(target, AuthGrpc.getAuthenticateMethod(), root.build()).getToken();
         } catch (StatusRuntimeException e) {
-            // Auth is off or there is no leader; the next rejected request tries again.
+            // Auth is disabled or there is no leader; the next rejected request tries again.
         }
     }
 
@@ -277,7 +277,7 @@ final class FuzzCluster implements AutoCloseable {
         member.kill();
     }
 
-    /** Starts the members that are down. Invariant: each of them serves again. */
+    /** Starts the members that are down. Invariant: each of them becomes ready. */
     void restart() {
         List<Member> down = all.stream().filter(member -> !running.contains(member)).toList();
         List<CompletableFuture<String>> ready = down.stream().map(Member::whenReady).toList();

@@ -77,7 +77,7 @@ final class InterruptedCommandIT {
         boolean run(Fault fault) throws IOException;
     }
 
-    /** Makes a killed member with keys of both APIs and auth on, and a snapshot of it. */
+    /** Creates a killed member with v2 and v3 keys and auth enabled, and a snapshot of it. */
     @BeforeAll
     static void createSource() {
         Path directory = MEMBERS.newDirectory("faults");

@@ -46,17 +46,19 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Writers at full speed, SIGKILL at random moments, a restart on the same data; again and again.
+ * Repeatedly kills a member with SIGKILL at a random moment under full write load, and restarts it
+ * on the same data.
  *
- * <p>Each writer counts its own key up with one call under way, so after a restart the key's
- * version says exactly what was applied: every acknowledged write, the one under way at most once,
- * and nothing twice. As every write makes one revision, the sum of the versions is the revision.
+ * <p>Each writer increments its own key with one request in flight, so after a restart the key's
+ * version shows exactly what was applied: every acknowledged write exactly once, and the in-flight
+ * write at most once. Each write creates one revision, so the versions add up to the store
+ * revision.
  *
- * <p>History is compacted behind the writers, in batches so small that kills come between them:
- * neither the revision nor the compact revision goes back, and what was compacted stays refused.
+ * <p>History is compacted concurrently, in batches small enough that kills land between them.
+ * Neither the revision nor the compact revision may go backwards, and compacted revisions must stay
+ * unreadable.
  *
- * <p>{@code -Dkills=100} is the long run; {@code -Dseed=N} repeats the moments, as far as moments
- * can be repeated.
+ * <p>{@code -Dkills=100} makes a long run; {@code -Dseed=N} repeats the kill points approximately.
  */
 final class KillIT {
     private static final int KILLS = Integer.getInteger("kills", 5);
@@ -95,8 +97,8 @@ final class KillIT {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("kill test: -Dkills=" + kills + " -Dseed=" + seed);
         Random random = new Random(seed);
-        // Every 500 entries (20 times the count): kills meet checkpoints and the removal of old
-        // log.
+        // Checkpoint every 500 entries (20 times the count), so that kills hit checkpoints and log
+        // truncation.
         List<String> flags = new ArrayList<>(List.of(storage));
         flags.add(Member.LONG_TIMEOUT_FLAG);
         flags.add("--snapshot-count=25");
@@ -130,13 +132,13 @@ final class KillIT {
         System.out.println("kill test: " + (revision - 1) + " writes, " + kills + " kills");
     }
 
-    /** A server that is asked to stop ends with 0, or as a process does that SIGTERM ends. */
+    /** Stops the member and returns its exit code, with termination by SIGTERM mapped to 0. */
     private static int stopCode(Member member) {
         int exit = member.stop();
         return exit == 128 + 15 ? 0 : exit;
     }
 
-    /** Kills a server that may still be at its recovery. */
+    /** Kills a member that may still be recovering. */
     private static void killEarly(Member member, Random random) {
         member.launch();
         member.exitsWithin(random.nextInt(MAX_EARLY_KILL_MILLIS), TimeUnit.MILLISECONDS);
@@ -144,8 +146,8 @@ final class KillIT {
     }
 
     /**
-     * Returns the revision that was compacted last, 0 for none. The state is defragmented all the
-     * time, so that the kill comes amid it.
+     * Writes until the member is killed, and returns the last compact revision or 0.
+     * Defragmentation runs continuously so that the kill interrupts it.
      */
     private static long writeUntilKilled(
             EtcdClient client,
@@ -163,24 +165,25 @@ final class KillIT {
         for (int done = 0; done < writes; ) {
             int batch = Math.min(writes - done, WRITES_PER_COMPACTION);
             boolean progressed = acknowledged.tryAcquire(batch, 180, TimeUnit.SECONDS);
-            assertTrue(progressed, () -> "writes are not answered" + member.diagnostics());
+            assertTrue(
+                    progressed, () -> "writes are not being acknowledged" + member.diagnostics());
             done += batch;
             if (batch < WRITES_PER_COMPACTION) continue;
-            // Each write made a revision; some that are not counted here may have made more.
+            // Each counted write created a revision, so the store has reached at least this one.
             compacted = revision + done;
             compact(client, compacted);
         }
         if (awaitCheckpoint) {
             Cluster.await(() -> member.metric(CHECKPOINTS) > 1, member::diagnostics);
         }
-        assertTrue(member.isAlive(), () -> "the server ended by itself" + member.diagnostics());
+        assertTrue(member.isAlive(), () -> "the server exited unexpectedly" + member.diagnostics());
         member.kill();
         CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
                 .get(60, TimeUnit.SECONDS);
         return compacted;
     }
 
-    /** Ends with the first call that fails, as it does when the server is killed. */
+    /** Defragments in a loop until a request fails because the server was killed. */
     private static CompletableFuture<Void> defragmentRepeatedly(EtcdClient client) {
         CompletableFuture<Void> completion = new CompletableFuture<>();
         defragment(client, completion);
@@ -206,7 +209,7 @@ final class KillIT {
                 Runnable::run);
     }
 
-    /** The rows go in the background, after the answer. */
+    /** Compacts without waiting for the background deletion. */
     private static void compact(EtcdClient client, long revision) {
         client.kvBlocking
                 .withDeadlineAfter(60, TimeUnit.SECONDS)
@@ -229,7 +232,7 @@ final class KillIT {
                 thrown.getStatus().getDescription());
     }
 
-    /** The key that was written last, as of a revision. */
+    /** Returns the most recently modified key as of a revision. */
     private static RangeResponse rangeAt(EtcdClient client, long revision) {
         return client.kvBlocking
                 .withDeadlineAfter(60, TimeUnit.SECONDS)
@@ -244,7 +247,7 @@ final class KillIT {
                                 .build());
     }
 
-    /** Compares the store with what the writers know and returns its revision. */
+    /** Verifies the store against the writers' records and returns its revision. */
     private static long verify(EtcdClient client, List<Writer> writers, long revisionBefore) {
         RangeResponse all =
                 client.kvBlocking
@@ -265,13 +268,13 @@ final class KillIT {
         for (Writer writer : writers) {
             writes += writer.verify(byKey.getOrDefault(writer.key, KeyValue.getDefaultInstance()));
         }
-        assertEquals(1 + writes, revision, "each write makes one revision");
+        assertEquals(1 + writes, revision, "each write must create exactly one revision");
         return revision;
     }
 
     /**
-     * Counts one key up. Even writers put blindly, so that a write applied twice counts twice; odd
-     * ones compare the version first, so that a lost write fails the next comparison.
+     * Increments one key. Even-numbered writers put unconditionally, which exposes a write applied
+     * twice. Odd-numbered writers compare the version first, which exposes a lost write.
      */
     private static final class Writer {
         private final ByteString key;
@@ -285,7 +288,7 @@ final class KillIT {
             conditional = number % 2 == 1;
         }
 
-        /** Writes until a call fails, as all do when the server is killed. */
+        /** Writes until a request fails because the server was killed. */
         CompletableFuture<Void> run(EtcdClient client, Semaphore acknowledgements) {
             CompletableFuture<Void> completion = new CompletableFuture<>();
             write(client, acknowledgements, completion);
@@ -352,19 +355,24 @@ final class KillIT {
         private long revisionOf(TxnResponse response) {
             if (!response.getSucceeded()) {
                 throw new AssertionError(
-                        key.toStringUtf8() + " has not version " + acknowledged + ", acknowledged");
+                        key.toStringUtf8()
+                                + " does not have the acknowledged version "
+                                + acknowledged);
             }
             return response.getHeader().getRevision();
         }
 
-        /** Returns how many writes are in the store; the unanswered one may be among them. */
+        /**
+         * Verifies the key and returns the number of applied writes, which may include the one in
+         * flight.
+         */
         long verify(KeyValue kv) {
             long version = kv.getVersion();
             long maxVersion = acknowledged + (inFlight ? 1 : 0);
             assertTrue(
                     version >= acknowledged && version <= maxVersion,
                     () ->
-                            "%s has version %d; %d writes are acknowledged, %d under way"
+                            "%s has version %d; %d writes acknowledged, %d in flight"
                                     .formatted(
                                             key.toStringUtf8(),
                                             version,

@@ -38,13 +38,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Clients at work on three members that are killed, stopped, cut off and replaced: what the clients
- * saw is what one strictly serializable store would have told them, and all members end up equal.
+ * Runs clients against three members that are killed, paused, partitioned and replaced. The
+ * recorded history must be strictly serializable, and all members must end with the same state.
  *
- * <p>{@code -Dhistory.seconds=600} is a long run, {@code -Dseed=N} repeats the faults as far as
- * moments can be repeated, {@code -Dhistory.faults=KILL,PAUSE} draws from these only. {@code
- * -Dhistory.storage=file,xodus,memory} names the storage plugins of the three, {@code
- * -Dhistory.transport=http2} their transport; without, they take turns by the seed.
+ * <p>{@code -Dhistory.seconds=600} makes a long run, and {@code -Dseed=N} repeats the faults,
+ * though not their exact timing. {@code -Dhistory.faults=KILL,PAUSE} restricts the faults. {@code
+ * -Dhistory.storage=file,xodus,memory} and {@code -Dhistory.transport=http2} select the plugins,
+ * which otherwise depend on the seed.
  */
 final class LinearizabilityIT {
     private static final int SECONDS = Integer.getInteger("history.seconds", 20);
@@ -54,7 +54,7 @@ final class LinearizabilityIT {
     private static final int LIST_CLIENTS = 3;
     private static final long RECOVERY_SECONDS = 90;
 
-    /** One of memory at most: two that are killed at once would be a majority that forgets. */
+    /** At most one in-memory member: killing two together would lose a majority's data. */
     private static final List<String> STORAGES =
             List.of(
                     "file,xodus,memory",
@@ -138,7 +138,7 @@ final class LinearizabilityIT {
     private void startClients(FaultInjectingCluster cluster) {
         int number = 0;
         for (int i = 0; i < REGISTER_CLIENTS; i++) {
-            // Half of them stay with one member, to see what that one tells when it is cut off.
+            // Half of the clients are pinned to one member, to observe it while it is partitioned.
             RegisterClient client =
                     new RegisterClient(++number, connect(cluster, i), new Random(SEED + number));
             registers.add(client);
@@ -175,7 +175,7 @@ final class LinearizabilityIT {
         }
     }
 
-    /** Lets so many milliseconds pass; true when the test is over before. */
+    /** Waits for the given time, and returns true if the test was stopped meanwhile. */
     private boolean await(long millis) {
         try {
             return stopSignal.await(millis, TimeUnit.MILLISECONDS);
@@ -184,7 +184,7 @@ final class LinearizabilityIT {
         }
     }
 
-    // ---- trouble
+    // ---- fault injection
 
     private void injectFaults(FaultInjectingCluster cluster) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
@@ -215,8 +215,8 @@ final class LinearizabilityIT {
     }
 
     /**
-     * A removal may succeed and the addition after it be refused, or get no answer though it was
-     * made. Were it left at that, the other two would be all there is, for the rest of a long run.
+     * Completes a replacement whose removal succeeded but whose addition failed or timed out.
+     * Otherwise a long run would continue with only two members.
      */
     private void replaceMissingMembers(FaultInjectingCluster cluster) {
         for (FaultInjectingCluster.Node node : cluster.nodes()) {
@@ -227,7 +227,10 @@ final class LinearizabilityIT {
         }
     }
 
-    /** Two that come back: with one that forgets and one cut off no majority would be left. */
+    /**
+     * Returns two members that keep their data. Losing one member's data while another is down
+     * would leave no majority.
+     */
     private static List<FaultInjectingCluster.Node> pickTwoRestartable(
             List<FaultInjectingCluster.Node> nodes, FaultInjectingCluster.Node randomNode) {
         FaultInjectingCluster.Node spared =
@@ -239,8 +242,8 @@ final class LinearizabilityIT {
     }
 
     /**
-     * What one that forgets has acknowledged is lost with it. So the others must be there, or a
-     * majority would forget, of three or of the two that are left when the third was removed.
+     * Killing a member without persistent data loses what it acknowledged. That is safe only while
+     * all members are up; otherwise a majority could lose committed entries.
      */
     private boolean isSafeToKill(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         return !victim.needsReplacement() || cluster.nodes().stream().allMatch(this::acceptsWrites);
@@ -252,11 +255,12 @@ final class LinearizabilityIT {
         victims.forEach(FaultInjectingCluster.Node::kill);
         await(random.nextInt(1500));
         victims.forEach(victim -> restartOrReplace(cluster, victim));
-        // Long enough for most to be back before the next blow, short enough for some not to be.
+        // Long enough for most members to recover before the next fault, and short enough that some
+        // do not.
         await(2500);
     }
 
-    /** On its data; what has none left is another member, as an operator would make it. */
+    /** Restarts a member on its data or, as an operator would, replaces it if it has none. */
     private void restartOrReplace(FaultInjectingCluster cluster, FaultInjectingCluster.Node node) {
         if (!node.needsReplacement()) node.start();
         else cluster.replace(node);
@@ -275,20 +279,20 @@ final class LinearizabilityIT {
     }
 
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
-        // Refused while one of the others is down, as it must be.
+        // The cluster correctly rejects the change while another member is down.
         if (isSafeToKill(cluster, victim) && cluster.replace(victim)) {
             await(3000);
         }
     }
 
-    // ---- the end
+    // ---- recovery
 
     private void recoverAndStop(FaultInjectingCluster cluster) throws InterruptedException {
         cluster.heal();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
         while (!restoreMembers(cluster)) {
             if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("the cluster does not recover; seed " + SEED);
+                throw new AssertionError("the cluster did not recover; seed " + SEED);
             }
             await(500);
         }
@@ -307,11 +311,11 @@ final class LinearizabilityIT {
         }
         for (Thread watcher : watchers) {
             watcher.join(TimeUnit.SECONDS.toMillis(RECOVERY_SECONDS));
-            assertFalse(watcher.isAlive(), "a watch did not come to the end; seed " + SEED);
+            assertFalse(watcher.isAlive(), "a watch did not receive the last key; seed " + SEED);
         }
     }
 
-    /** Tries again what a member that has just come back may not do at once. */
+    /** Retries a request, which may fail while a member is still recovering. */
     private <T> T retry(Supplier<T> attempt) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
         while (true) {
@@ -319,13 +323,16 @@ final class LinearizabilityIT {
                 return attempt.get();
             } catch (StatusRuntimeException e) {
                 if (System.nanoTime() - deadline > 0) {
-                    throw new AssertionError("the cluster does not recover; seed " + SEED, e);
+                    throw new AssertionError("the cluster did not recover; seed " + SEED, e);
                 }
             }
         }
     }
 
-    /** Starts what is down, replaces what has no member any more; true when all serve. */
+    /**
+     * Restarts or replaces the members that are down, and returns true if all members accept
+     * writes.
+     */
     private boolean restoreMembers(FaultInjectingCluster cluster) {
         boolean allRunning = true;
         for (FaultInjectingCluster.Node node : cluster.nodes()) {
@@ -362,7 +369,7 @@ final class LinearizabilityIT {
         }
     }
 
-    // ---- the judgement
+    // ---- verification
 
     private void checkRegisters() {
         Map<String, List<Operation<Input, Output>>> histories = new TreeMap<>();
@@ -384,12 +391,12 @@ final class LinearizabilityIT {
             assertInjectedStaleReadIsDetected(history);
         }
         System.out.printf(
-                "history test: %d operations on registers, %d answered; %s%n",
+                "history test: %d operations on registers, %d completed; %s%n",
                 total, completed, faultCounts);
-        assertTrue(completed > 100, "too few answers to mean anything");
+        assertTrue(completed > 100, "too few completed operations for a meaningful check");
     }
 
-    /** The judge is not to be trusted unless it finds, in this very history, what is wrong. */
+    /** Validates the checker: it must detect a stale read injected into this same history. */
     private static void assertInjectedStaleReadIsDetected(List<Operation<Input, Output>> history) {
         Set<String> values = new HashSet<>();
         for (Operation<Input, Output> operation : history) {
@@ -410,7 +417,7 @@ final class LinearizabilityIT {
         if (values.isEmpty()) {
             return;
         }
-        // The last reads of all clients saw the same, so another value is one from before.
+        // The final reads of all clients returned the same value, so any other value is stale.
         List<Operation<Input, Output>> tampered = new ArrayList<>(history);
         tampered.remove(target);
         tampered.add(
@@ -422,7 +429,7 @@ final class LinearizabilityIT {
                         target.returnTime()));
         assertTrue(
                 LinearizabilityChecker.check(new RegisterModel(), tampered).isPresent(),
-                "a stale read was not found");
+                "the checker missed an injected stale read");
     }
 
     private void checkLists() {
@@ -436,7 +443,7 @@ final class LinearizabilityIT {
         System.out.printf("history test: %d transactions on lists%n", history.size());
     }
 
-    /** Forgets one append in the reads of all later transactions. */
+    /** Validates the checker by removing one appended element from all reads. */
     private static void assertInjectedLostUpdateIsDetected(
             List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history) {
         String victim = null;
@@ -445,7 +452,7 @@ final class LinearizabilityIT {
                 victim = operation.output().reads().getFirst().getFirst();
             }
         }
-        String lost = Objects.requireNonNull(victim, "no list was read with anything in it");
+        String lost = Objects.requireNonNull(victim, "no read returned a non-empty list");
         List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> tampered = new ArrayList<>();
         boolean acknowledged = false;
         for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
@@ -461,14 +468,14 @@ final class LinearizabilityIT {
                                                     && element.equals(lost));
             tampered.add(operation.hasKnownOutcome() ? without(lost, operation) : operation);
         }
-        // An append of unknown outcome may be lost.
+        // Losing an append with an unknown outcome is legal.
         if (acknowledged) {
             assertTrue(
                     LinearizabilityChecker.check(
                                     ListAppendModel.forHistory(tampered),
                                     ListAppendModel.prune(tampered))
                             .isPresent(),
-                    "a lost update was not found");
+                    "the checker missed an injected lost update");
         }
     }
 
@@ -491,7 +498,7 @@ final class LinearizabilityIT {
         assertEquals(
                 changes.size(),
                 changes.keySet().stream().mapToLong(r -> r).max().orElseThrow() - 1,
-                "each revision from 2 on has its events");
+                "every revision from 2 on must have events");
         for (WatchClient watch : watches) {
             assertEquals(List.of(), watch.violations(changes), () -> "seed " + SEED);
         }

@@ -18,12 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A member that finds no memory ends at once; with more of it, it has all that it promised. */
+/**
+ * A member that runs out of memory must exit immediately. Restarted with more memory, it must have
+ * every acknowledged write.
+ */
 @Timeout(300)
 final class OutOfMemoryIT {
     private static final String OPTIONS = "QUORATE_JAVA_OPTS";
 
-    /** What the JVM ends with by -XX:+ExitOnOutOfMemoryError. */
+    /** The exit code of {@code -XX:+ExitOnOutOfMemoryError}. */
     private static final int EXIT_OUT_OF_MEMORY = 3;
 
     @RegisterExtension final Members members = Members.perTest();
@@ -37,7 +40,7 @@ final class OutOfMemoryIT {
         member.start();
         List<String> acknowledged = new ArrayList<>();
         String value = "x".repeat(1_000_000);
-        // A member that is short of heap may be too slow for one put and take the next.
+        // Under memory pressure, one put may time out while the next succeeds.
         for (int i = 0; member.isAlive() && i < 200; i++) {
             if (put(member, "key" + i, value).exitCode() == 0) acknowledged.add("key" + i);
         }
@@ -45,7 +48,7 @@ final class OutOfMemoryIT {
         assertTrue(member.log().contains("java.lang.OutOfMemoryError: Java heap space"));
         assertTrue(acknowledged.size() > 3, acknowledged::toString);
         member.withEnv(OPTIONS, "-Xmx1g").start();
-        // Applied anew from its log.
+        // The in-memory state is rebuilt from the Raft log.
         for (String key : acknowledged) assertEquals(value, get(member, key));
     }
 

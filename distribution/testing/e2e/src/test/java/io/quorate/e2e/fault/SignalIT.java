@@ -36,7 +36,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** A signal in the middle of writes: the member ends in order and has kept what it acknowledged. */
+/**
+ * Sends a signal during writes. The member must shut down gracefully and keep every acknowledged
+ * write.
+ */
 final class SignalIT {
     private static final int WRITERS = 16;
     private static final int WRITES_BEFORE_THE_SIGNAL = 500;
@@ -71,7 +74,7 @@ final class SignalIT {
                             "");
             assertEquals(0, sent.exitCode(), sent::stderr);
             assertEquals(expectedExitCode, member.awaitExit(), member::diagnostics);
-            // Each writer ends with the first call that fails.
+            // Each writer stops at its first failed request.
             CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
                     .get(60, TimeUnit.SECONDS);
         }
@@ -82,7 +85,10 @@ final class SignalIT {
         }
     }
 
-    /** A service manager calls 143 a failure, and death by its own SIGTERM a stop; as etcd. */
+    /**
+     * Service managers treat exit code 143 as a failure but termination by SIGTERM as a clean stop,
+     * so the process must die by the signal, as etcd does.
+     */
     @Test
     @Tag("EX-14")
     void processTerminatesBySignalAfterGracefulShutdown(@TempDir Path directory) throws Exception {
@@ -110,7 +116,9 @@ final class SignalIT {
                         "stopped serving peer traffic",
                         "closed etcd server")) {
             offset = member.log().indexOf("\"msg\":\"" + message + "\"", offset);
-            assertTrue(offset >= 0, () -> "not in its place: " + message + member.diagnostics());
+            assertTrue(
+                    offset >= 0,
+                    () -> "missing or out of order: " + message + member.diagnostics());
         }
     }
 
@@ -144,7 +152,10 @@ final class SignalIT {
                 Runnable::run);
     }
 
-    /** The write under way when the signal came may be there, and nothing else. */
+    /**
+     * Only the write that was in flight at the signal may exist in addition to the acknowledged
+     * ones.
+     */
     private static void verify(EtcdClient client, int writer, long acknowledged) {
         RangeResponse response =
                 client.kvBlocking
@@ -166,7 +177,7 @@ final class SignalIT {
         return ByteString.copyFromUtf8("writer-" + writer);
     }
 
-    /** A shell starts background jobs with SIGINT ignored, and children inherit that for good. */
+    /** A shell starts background jobs with SIGINT ignored, and their children inherit that. */
     private static void assumeInterruptsReachChildren() throws IOException {
         String ignored =
                 Files.readAllLines(Path.of("/proc/self/status")).stream()

@@ -37,9 +37,9 @@ final class StepKiller {
     private StepKiller() {}
 
     /**
-     * Launches the member and kills it at a step, or when it serves, whichever comes first.
+     * Launches the member and kills it at a step or when it becomes ready, whichever comes first.
      *
-     * @param step from 1
+     * @param step the step number, starting at 1
      * @return whether the step was reached
      */
     static boolean launchAndKill(Member member, int step) throws Exception {
@@ -87,7 +87,9 @@ final class StepKiller {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         int steps = 0;
         while (!ready.isDone()) {
-            if (System.nanoTime() - deadline > 0) throw new AssertionError("the member hangs");
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError("the member neither reached the step nor became ready");
+            }
             EventSet events = jvm.eventQueue().remove(POLL_MILLIS);
             if (events == null) continue;
             for (Event event : events) {

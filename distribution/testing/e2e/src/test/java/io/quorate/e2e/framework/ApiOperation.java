@@ -13,11 +13,14 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 
-/** One call of the API, sent unchanged to both servers. */
+/** One API request, sent unchanged to each server under comparison. */
 public sealed interface ApiOperation {
     Message request();
 
-    /** Whether the call leaves the store as it was, so that many may be under way at once. */
+    /**
+     * Returns whether the request leaves the store unchanged, so that several can be in flight
+     * concurrently.
+     */
     default boolean isReadOnly() {
         return switch (this) {
             case Range r -> true;

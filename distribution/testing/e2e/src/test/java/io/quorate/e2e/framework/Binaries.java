@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the programs under test and the programs they are compared with are.
+ * Locates the programs under test and the reference programs.
  *
- * <p>A reference program is looked for in a system property, an environment variable and the places
- * where the scripts in {@code src/test/sh} put it. A missing one skips the test on a developer's
- * machine and fails it where {@code CI} is set, so that a comparison never silently stops.
+ * <p>A reference program is looked up in a system property, an environment variable, and the
+ * location where the scripts in {@code src/test/sh} install it. If it is missing, the test is
+ * skipped, or fails if {@code CI} is set, so that a comparison cannot silently stop running.
  */
 public final class Binaries {
     private static final Path CACHE = Path.of(System.getProperty("user.home"), ".cache", "quorate");
 
     private Binaries() {}
 
-    /** The folder of the unpacked tarball: {@code bin/ lib/ licenses/ …}. */
+    /** Returns the directory of the unpacked tarball. */
     public static Path home() {
         Path home = Path.of(System.getProperty("quorate.home", ""));
         if (!Files.isDirectory(home)) {
@@ -28,60 +28,63 @@ public final class Binaries {
                     "no unpacked tarball in \""
                             + home
                             + "\"; build it with `mvn -pl distribution/packaging/tarball -am"
-                            + " verify` or name it by -Dquorate.home=DIR");
+                            + " verify` or set -Dquorate.home=DIR");
         }
         return home;
     }
 
-    /** Our server; {@code -Dquorate.etcd=FILE} puts another in its place, to try the tests. */
+    /**
+     * Returns Quorate's server. {@code -Dquorate.etcd=FILE} substitutes another one, to validate
+     * the tests themselves.
+     */
     public static Path quorate() {
         String override = System.getProperty("quorate.etcd", "");
         return override.isEmpty() ? home().resolve("bin").resolve("etcd") : Path.of(override);
     }
 
-    /** Our client; {@code -Dquorate.etcdctl=FILE} puts another in its place, to try the tests. */
+    /** Returns Quorate's etcdctl. {@code -Dquorate.etcdctl=FILE} substitutes another one. */
     public static Path quorateEtcdctl() {
         String override = System.getProperty("quorate.etcdctl", "");
         return override.isEmpty() ? home().resolve("bin").resolve("etcdctl") : Path.of(override);
     }
 
-    /** The server we must equal: etcd 3.7. */
+    /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
         return reference("etcd 3.7", "real.etcd", "ETCD37", cached("etcd"));
     }
 
-    /** The client of etcd 3.7. */
+    /** Returns the etcdctl of etcd 3.7. */
     public static Path etcdctl37() {
         return reference("etcdctl 3.7", "real.etcdctl", "ETCDCTL37", cached("etcdctl"));
     }
 
-    /** The offline tool of etcd 3.7. */
+    /** Returns the etcdutl of etcd 3.7. */
     public static Path etcdutl37() {
         return reference("etcdutl 3.7", "real.etcdutl", "ETCDUTL37", cached("etcdutl"));
     }
 
-    /** Our offline tool. */
+    /** Returns Quorate's etcdutl. */
     public static Path quorateEtcdutl() {
         return home().resolve("bin").resolve("etcdutl");
     }
 
-    /** The server of the oldest line whose clients we must serve: etcd 3.4. */
+    /** Returns etcd 3.4, the oldest release whose clients are supported. */
     public static Path etcd34() {
         return reference("etcd 3.4", "real.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
     }
 
-    /** The client of etcd 3.4, as Debian packs it. */
+    /** Returns the etcdctl of etcd 3.4, as packaged by Debian. */
     public static Path etcdctl34() {
         return reference("etcdctl 3.4", "real.etcdctl34", "ETCDCTL34", Path.of("/usr/bin/etcdctl"));
     }
 
-    /** The browser that the console is tried in. */
+    /** Returns the browser for the console tests. */
     public static Path chromium() {
         return reference(
                 "Chromium", "chromium", "CHROMIUM", Path.of("/usr/bin/chromium"), "chromium.sh");
     }
 
-    /** What drives that browser. */
+    /** Returns the WebDriver server for that browser. */
     public static Path chromedriver() {
         return reference(
                 "chromedriver",
@@ -91,7 +94,7 @@ public final class Binaries {
                 "chromium.sh");
     }
 
-    /** The HTTP/2 conformance suite. */
+    /** Returns the HTTP/2 conformance suite. */
     public static Path h2spec() {
         return reference(
                 "h2spec",
@@ -101,7 +104,7 @@ public final class Binaries {
                 "h2spec.sh");
     }
 
-    /** Prometheus' own judge of pages of metrics. */
+    /** Returns Prometheus's tool for validating metrics. */
     public static Path promtool() {
         return reference(
                 "promtool",
@@ -112,8 +115,8 @@ public final class Binaries {
     }
 
     /**
-     * What a kube-apiserver does with its store, as a program. It takes minutes to build, so that
-     * its test is skipped without it, also where {@code CI} is set.
+     * Returns a program that exercises kube-apiserver's storage layer. It takes minutes to build,
+     * so its test is skipped if it is missing, even if {@code CI} is set.
      */
     public static Path kubernetesStorage() {
         String override = System.getenv("KUBERNETES_STORAGE");
@@ -121,7 +124,7 @@ public final class Binaries {
         Path program = override == null ? defaultPath : Path.of(override);
         Assumptions.assumeTrue(
                 Files.isExecutable(program),
-                "no " + program + "; src/test/sh/kubernetes-storage.sh builds it");
+                program + " not found; build it with src/test/sh/kubernetes-storage.sh");
         return program;
     }
 
@@ -149,8 +152,8 @@ public final class Binaries {
                         .filter(Files::isExecutable);
         if (found.isEmpty()) {
             String message =
-                    ("no %s: neither -D%s=FILE nor $%s nor %s names a program;"
-                                    + " distribution/testing/e2e/src/test/sh/%s fetches it")
+                    ("%s not found: checked -D%s=FILE, $%s and %s; install it with"
+                                    + " distribution/testing/e2e/src/test/sh/%s")
                             .formatted(description, property, variable, defaultPath, script);
             if (System.getenv("CI") != null) throw new IllegalStateException(message);
             Assumptions.abort(message);
@@ -158,7 +161,7 @@ public final class Binaries {
         return found.orElseThrow();
     }
 
-    /** A folder for what tests write: on a real disk, below the build directory. */
+    /** Returns the directory for test data, on a real disk under the build directory. */
     static Path scratchDirectory() {
         return new File("target/members").getAbsoluteFile().toPath();
     }

@@ -35,18 +35,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * What a server answered, in the form in which two servers must agree byte for byte.
+ * A response normalized so that two correct servers produce identical text.
  *
- * <p>Taken out, because two right servers differ in it: {@code cluster_id}, {@code member_id} and
- * {@code raft_term} of headers, the remaining TTL of a lease, the order of leases in a list and of
- * the keys of a lease, the order among equals of a sorted range (row KV-15) together with the
- * choice of them that a limit makes, the sizes of the pieces of a streamed range, and the words of
- * gRPC's own refusal of a message that is too large.
+ * <p>Normalization removes what may legitimately differ: the header's {@code cluster_id}, {@code
+ * member_id} and {@code raft_term}; a lease's remaining TTL; the order of leases and of a lease's
+ * keys; the order of ties in a sorted range, and which of them a limit includes; the chunk sizes of
+ * a streamed range; and gRPC's own error text for an oversized message.
  */
 public record CanonicalResponse(String code, String text) {
     private static final int TIMEOUT_SECONDS = 60;
 
-    /** Sends {@code operation}; the returned call is complete when the server has answered. */
+    /** Sends an operation and returns a future for its normalized response. */
     public static CompletableFuture<CanonicalResponse> send(
             EtcdClient client, ApiOperation operation) {
         return switch (operation) {
@@ -78,7 +77,7 @@ public record CanonicalResponse(String code, String text) {
         return code.equals("OK");
     }
 
-    /** The revision of the answer's header, or 0 when there is none. */
+    /** Returns the header revision, or 0 if there is none. */
     long revision() {
         var matcher = java.util.regex.Pattern.compile("^header \\{ revision: (\\d+)").matcher(text);
         return matcher.find() ? Long.parseLong(matcher.group(1)) : 0;
@@ -93,7 +92,9 @@ public record CanonicalResponse(String code, String text) {
         return new CanonicalResponse("OK", print(message));
     }
 
-    /** One line of text; two messages print alike exactly when they are equal. */
+    /**
+     * Formats a message on one line. Two messages have the same text if and only if they are equal.
+     */
     public static String print(Message message) {
         return TextFormat.printer().emittingSingleLine(true).printToString(message);
     }
@@ -105,7 +106,7 @@ public record CanonicalResponse(String code, String text) {
                         && !String.valueOf(status.getDescription()).startsWith("etcdserver: ");
         return new CanonicalResponse(
                 status.getCode().name(),
-                fromGrpcLibrary ? "(refused by gRPC)" : String.valueOf(status.getDescription()));
+                fromGrpcLibrary ? "(rejected by gRPC)" : String.valueOf(status.getDescription()));
     }
 
     private static <T extends Message> CompletableFuture<CanonicalResponse> unary(
@@ -210,7 +211,8 @@ public record CanonicalResponse(String code, String text) {
         if (response.hasHeader()) canonical.setHeader(canonical(response.getHeader()));
         List<RequestOp> executedBranch =
                 response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
-        // An answer of another length than its branch is left as it is: it differs by itself.
+        // A response count that does not match the branch is left as is, and shows up as a
+        // difference.
         for (int i = 0; i < Math.min(executedBranch.size(), response.getResponsesCount()); i++) {
             RequestOp op = executedBranch.get(i);
             ResponseOp.Builder inner = canonical.getResponsesBuilder(i);
@@ -232,8 +234,8 @@ public record CanonicalResponse(String code, String text) {
     }
 
     /**
-     * The pairs with equals of the sort target ordered by key; of the equals that a limit cut
-     * through only the target is kept.
+     * Orders ties of the sort target by key. Ties that the limit cut through are reduced to their
+     * sort target.
      */
     private static List<KeyValue> normalizeTies(RangeRequest request, RangeResponse response) {
         List<KeyValue> kvs = response.getKvsList();
@@ -261,7 +263,7 @@ public record CanonicalResponse(String code, String text) {
             case VERSION -> kv.getVersion();
             case CREATE -> kv.getCreateRevision();
             case MOD -> kv.getModRevision();
-            // With keys_only the values sorted by are not in the answer: all are equals.
+            // With keys_only the values are omitted, so all entries are ties.
             case VALUE -> kv.getValue();
             case KEY, UNRECOGNIZED -> kv.getKey();
         };
@@ -277,7 +279,7 @@ public record CanonicalResponse(String code, String text) {
         };
     }
 
-    /** The answer, or a failed test when it does not come. */
+    /** Waits for the response, and fails the test if it does not arrive. */
     public static CanonicalResponse await(
             CompletableFuture<CanonicalResponse> call, String server, ApiOperation operation) {
         try {
@@ -287,9 +289,9 @@ public record CanonicalResponse(String code, String text) {
         } catch (ExecutionException e) {
             boolean timedOut = e.getCause() instanceof TimeoutException;
             String problem =
-                    timedOut ? "no answer after " + TIMEOUT_SECONDS + " s" : "broken answer";
+                    timedOut ? "no response within " + TIMEOUT_SECONDS + " s" : "invalid response";
             throw new AssertionError(
-                    server + ": " + problem + " to " + print(operation.request()), e);
+                    server + ": " + problem + " for " + print(operation.request()), e);
         }
     }
 }

@@ -68,12 +68,12 @@ public final class Certificates {
         }
     }
 
-    /** The certificate that is trusted by all that trust this authority. */
+    /** Returns the path of the CA certificate. */
     public String ca() {
         return caFile().toString();
     }
 
-    /** Options by which a JVM trusts this authority. */
+    /** Returns JVM options that make a JVM trust this CA. */
     public String jvmOptions() {
         return "-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=%s"
                 .formatted(store, PASSWORD);
@@ -84,29 +84,34 @@ public final class Certificates {
     }
 
     /**
-     * Makes {@link #certificate} and {@link #key} of this name, good for 127.0.0.1, with the usages
-     * that the manual of Kubernetes gives them.
+     * Issues a {@link #certificate} and {@link #key} for 127.0.0.1 and localhost, with the key
+     * usages from the Kubernetes documentation.
      */
     public void issue(String name) throws Exception {
         issue(name, "CN=" + name);
     }
 
-    /** As above, with another subject, which may name nobody: {@code O=clients}. */
+    /**
+     * Issues a certificate with a custom subject, which may lack a Common Name, such as {@code
+     * O=clients}.
+     */
     public void issue(String name, String subject) throws Exception {
         issue(name, subject, "serverAuth,clientAuth");
     }
 
-    /** As the first, for clients of the JDK, which insist on one more usage. */
+    /**
+     * Issues a certificate with the {@code digitalSignature} key usage, which JDK clients require.
+     */
     public void issueForJdk(String name) throws Exception {
         issue(name, "CN=" + name, "serverAuth,clientAuth", KeyUsage.digitalSignature, LOOPBACK);
     }
 
-    /** As above, with other purposes. */
+    /** Issues a certificate with a custom subject and extended key usages. */
     public void issue(String name, String subject, String extendedKeyUsages) throws Exception {
         issue(name, subject, extendedKeyUsages, ENCIPHERMENT, LOOPBACK);
     }
 
-    /** As the first, but good for this domain and for no other host. */
+    /** Issues a certificate that is valid only for this domain. */
     public void issueForDomain(String domain, String name) throws Exception {
         issue(
                 name,
@@ -175,7 +180,7 @@ public final class Certificates {
         return directory.resolve(name + ".key").toString();
     }
 
-    /** Trusts this authority and no other. */
+    /** Returns an SSL context that trusts only this CA. */
     public SSLContext trustingContext() throws Exception {
         TrustManagerFactory managers =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

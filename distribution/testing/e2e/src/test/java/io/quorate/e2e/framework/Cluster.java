@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The members of one cluster, started with the flags that etcd's users give, and the real etcdctl
- * to talk to them.
+ * A cluster of server processes, configured with the usual etcd flags and driven by etcd's own
+ * etcdctl.
  */
 public final class Cluster {
     private static final long TIMEOUT_SECONDS = 90;
@@ -38,14 +38,14 @@ public final class Cluster {
         this.executable = executable;
     }
 
-    /** Asks for TLS at all addresses of members yet to come; etcdctl gets these flags. */
+    /** Makes members that are added later use TLS URLs, and passes these flags to etcdctl. */
     public Cluster withTls(String... flags) {
         secure = true;
         etcdctlFlags = List.of(flags);
         return this;
     }
 
-    /** A founding member with flags of its own, not yet started. */
+    /** Adds an initial member with its own flags, without starting it. */
     public Cluster withMember(String name, String... flags) {
         members.put(name, create(name, flags));
         return this;
@@ -56,7 +56,7 @@ public final class Cluster {
         return secure ? member.withTls() : member;
     }
 
-    /** Gives all members the same initial cluster, without starting them. */
+    /** Gives all members the same {@code --initial-cluster}, without starting them. */
     public Cluster configureInitialCluster() {
         String initialCluster =
                 members.entrySet().stream()
@@ -75,7 +75,7 @@ public final class Cluster {
         return this;
     }
 
-    /** Founds the cluster and waits until all members serve. */
+    /** Bootstraps the cluster and waits until all members are ready. */
     public Cluster start() {
         configureInitialCluster();
         List<CompletableFuture<String>> ready = new ArrayList<>();
@@ -92,20 +92,20 @@ public final class Cluster {
         return members.get(name);
     }
 
-    /** Takes part in {@link #etcdctl} no more. */
+    /** Removes a member from the endpoints that {@link #etcdctl} uses. */
     public void forget(String name) {
         members.remove(name);
     }
 
     /**
-     * Adds a member with {@code etcdctl member add} and prepares a process with the variables that
-     * it prints, as its users do.
+     * Runs {@code etcdctl member add} and returns an unstarted member with the environment
+     * variables that it prints.
      */
     public Member add(String name, String... flags) {
         return add(name, false, flags);
     }
 
-    /** As {@link #add}, for a learner. */
+    /** Like {@link #add}, but adds a learner. */
     public Member addLearner(String name, String... flags) {
         return add(name, true, flags);
     }
@@ -123,7 +123,7 @@ public final class Cluster {
         assertEquals(0, added.exitCode(), added::stderr);
         Matcher variable = Pattern.compile("(ETCD_[A-Z_]+)=\"([^\"]*)\"").matcher(added.stdout());
         while (variable.find()) {
-            // It would win over the flag that names the same.
+            // This variable would conflict with the flag that the member already has.
             if (!variable.group(1).equals("ETCD_INITIAL_ADVERTISE_PEER_URLS")) {
                 joining.withEnv(variable.group(1), variable.group(2));
             }
@@ -132,7 +132,7 @@ public final class Cluster {
         return joining;
     }
 
-    /** Runs etcdctl with the endpoints of all members that run. */
+    /** Runs etcdctl with the endpoints of all running members. */
     public Exec.Result etcdctl(String... args) {
         String endpoints =
                 members.values().stream()
@@ -142,7 +142,7 @@ public final class Cluster {
         return run(endpoints, args);
     }
 
-    /** Runs etcdctl at one member only. */
+    /** Runs etcdctl against one member. */
     public Exec.Result etcdctlAt(Member member, String... args) {
         return run(member.endpoint(), args);
     }
@@ -151,14 +151,15 @@ public final class Cluster {
         List<String> command = new ArrayList<>();
         command.add(Binaries.etcdctl37().toString());
         command.add("--endpoints=" + endpoints);
-        // Longer than its own five seconds; the words may say another one, and the last counts.
+        // Longer than the default timeouts. The caller's arguments come later and can override
+        // them.
         command.addAll(List.of("--command-timeout=30s", "--dial-timeout=30s"));
         command.addAll(etcdctlFlags);
         command.addAll(List.of(args));
         return Exec.run(command, Map.of(), "");
     }
 
-    /** As {@link #etcdctl}, again and again while it fails with this text. */
+    /** Like {@link #etcdctl}, but retries while the command fails with the given error. */
     public Exec.Result etcdctlWithRetry(String transientError, String... args) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {
@@ -169,17 +170,17 @@ public final class Cluster {
         }
     }
 
-    /** Writes, and fails with the logs of all members when that fails. */
+    /** Puts a key. A failure includes the logs of all members. */
     public void put(String key, String value) {
         putWithRetry(() -> etcdctl("put", key, value));
     }
 
-    /** As above, at one member only. */
+    /** Like {@link #put}, but through one member. */
     public void putAt(Member member, String key, String value) {
         putWithRetry(() -> etcdctlAt(member, "put", key, value));
     }
 
-    /** What a leader takes along that is none any more is told so, as by etcd, and put again. */
+    /** Retries a put that was lost in a leader change, which happens with etcd too. */
     private void putWithRetry(Supplier<Exec.Result> attempt) {
         List<Exec.Result> results = new ArrayList<>();
         await(() -> {
@@ -192,7 +193,7 @@ public final class Cluster {
         assertEquals(0, put.exitCode(), () -> put.stderr() + diagnostics());
     }
 
-    /** Reads linearizably at one member. */
+    /** Reads a key linearizably from one member. */
     public String get(Member member, String key) {
         Exec.Result result =
                 etcdctlAt(member, "get", key, "--print-value-only", "--command-timeout=30s");
@@ -200,7 +201,7 @@ public final class Cluster {
         return result.stdout().strip();
     }
 
-    /** The member that all of these agree to be the leader; waits for it. */
+    /** Waits until all running members agree on a leader, and returns it. */
     public Member leader() {
         List<Member> found = new ArrayList<>();
         await(() -> {
@@ -226,7 +227,7 @@ public final class Cluster {
         return found.getFirst();
     }
 
-    /** The id of a member as etcdctl prints it. */
+    /** Returns a member's ID as etcdctl prints it. */
     public String id(Member member) {
         Matcher line =
                 Pattern.compile("(?m)^([0-9a-f]+), started,.*" + Pattern.quote(member.peerUrl()))
@@ -235,7 +236,7 @@ public final class Cluster {
         return line.group(1);
     }
 
-    /** Any member that runs, but this. */
+    /** Returns any running member except the given one. */
     public Member otherThan(Member excluded) {
         return members.values().stream()
                 .filter(member -> member != excluded && member.isAlive())
@@ -243,7 +244,7 @@ public final class Cluster {
                 .orElseThrow();
     }
 
-    /** Waits until the hashes of all members are the same (T24); fails when they never are. */
+    /** Waits until all running members have the same KV hash. */
     public void awaitSameHash() {
         await(() -> {
             Exec.Result hashes =
@@ -256,17 +257,17 @@ public final class Cluster {
         });
     }
 
-    /** Waits for what is going to be true; fails with the logs of all members. */
+    /** Polls a condition. A timeout fails the test with the logs of all members. */
     public void await(BooleanSupplier condition) {
         await(condition, this::diagnostics);
     }
 
-    /** As above, and fails with what the report says. */
+    /** Polls a condition. A timeout fails the test with the supplied details. */
     public static void await(BooleanSupplier condition, Supplier<String> diagnostics) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("it did not become so" + diagnostics.get());
+                throw new AssertionError("timed out waiting for a condition" + diagnostics.get());
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
         }

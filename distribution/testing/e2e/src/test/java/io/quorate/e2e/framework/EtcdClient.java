@@ -9,7 +9,7 @@ import io.quorate.api.proto.WatchGrpc;
 
 import java.util.concurrent.TimeUnit;
 
-/** One HTTP/2 connection of grpc-java's Netty client to a server, with the raw generated stubs. */
+/** The generated gRPC stubs on one grpc-java Netty connection to a member. */
 public final class EtcdClient implements AutoCloseable {
     private static final int MAX_INBOUND_BYTES = 1 << 30;
 

@@ -18,23 +18,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * An etcdctl and what of its output must be the same for two servers.
+ * Runs an etcdctl binary and normalizes its output for comparison between servers.
  *
- * <p>Two right servers differ, and only these are put aside: the raft term; the raft index and the
- * applied index; the sizes of the database; the patch number of the server's version; the
- * endpoint's port and folder; how long something took; the id that a server picks for a lease and
- * the lease's remaining TTL; and in the client's own log lines the time and the address of its
- * connection, and the stack of one that panics. Cluster and member ids are compared: the servers
- * are given the same name, peer URL and token, from which the ids follow (rows ID-01, ID-02).
+ * <p>Only what may legitimately differ is masked: the Raft term and indexes, database sizes, the
+ * patch version, the endpoint's port and directory, durations, generated lease IDs and remaining
+ * TTLs, and the timestamps, connection addresses and stack traces in the client's log lines.
+ * Cluster and member IDs are compared, because the servers get the same name, peer URL and token,
+ * from which the IDs are derived.
  */
 public record EtcdctlRunner(String version, Path executable) {
 
-    /** Exit code, standard output and standard error, made comparable. */
+    /** Returns the exit code and the normalized standard output and error. */
     public Exec.Result run(Member member, String format, List<String> args, String stdin) {
         List<String> command = new ArrayList<>();
         command.add(executable.toString());
         command.add("--endpoints=" + member.endpoint());
-        // For a slow disk; a session may say other times, and the last count.
+        // Generous for slow disks. A session's own flags come later and take precedence.
         command.addAll(List.of("--command-timeout=60s", "--dial-timeout=30s"));
         if (!format.equals("simple")) command.add("--write-out=" + format);
         command.addAll(args);
@@ -56,7 +55,7 @@ public record EtcdctlRunner(String version, Path executable) {
         return version.equals("3.4") ? Map.of("ETCDCTL_API", "3") : Map.of();
     }
 
-    /** The message that {@code -w protobuf} wrote, as text without the raft term. */
+    /** Converts the output of {@code -w protobuf} to text, with the Raft term masked. */
     private static Optional<String> decodeProtobuf(String command, String out) {
         byte[] bytes = out.getBytes(StandardCharsets.ISO_8859_1);
         try {
@@ -77,8 +76,8 @@ public record EtcdctlRunner(String version, Path executable) {
     }
 
     /**
-     * Standard error without what only one of the two kinds can tell: a Go program its connection
-     * and stack (the peer, the balancer's last words, the stack of a fatal log line).
+     * Removes details that only a Go client logs: the peer, the balancer's last error and stack
+     * traces.
      */
     public static String withoutInternals(String errors) {
         return errors.replaceAll("\"peer\":\"[^\"]*\",", "")
@@ -99,8 +98,7 @@ public record EtcdctlRunner(String version, Path executable) {
                 normalized.replaceAll("(\"dbSize(InUse)?\"|\"DBSize(InUse)?\") ?: ?\\d+", "$1:N");
         normalized = normalized.replaceAll("\\b\\d+(\\.\\d+)? ([kM]?B)\\b", "SIZE");
         normalized = normalized.replaceAll("\\b\\d+%", "N%");
-        // Columns of the endpoint status: is leader, is learner, raft term, raft index, applied
-        // index.
+        // Columns of endpoint status: is leader, is learner, raft term, raft index, applied index.
         normalized =
                 normalized.replaceAll(
                         "((true|false)[ |│,âÂ\u0080-\u00bf]+){2}(\\d+[ |│,âÂ\u0080-\u00bf]+){3}",
@@ -114,7 +112,7 @@ public record EtcdctlRunner(String version, Path executable) {
         normalized = normalized.replaceAll("(?s)\ngoroutine \\d+.*", "\n(stack)");
         if (!format.equals("table")) return normalized;
         normalized = normalized.replaceAll("[\\d.]+(µs|Âµs|ms)\\b", "TIME");
-        // A cell is as wide as its widest value; its border is '-' or the three bytes of U+2500.
+        // Column widths depend on the values. A border is '-' or the three UTF-8 bytes of U+2500.
         return normalized
                 .replaceAll("(\u00e2\u0094\u0080)+", "-")
                 .replaceAll("-+", "-")

@@ -10,20 +10,21 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Runs a command line tool to its end. */
+/** Runs a command and waits for it to exit. */
 public final class Exec {
-    /** {@code -Dexec.seconds}: more for long variants. */
+    /** {@code -Dexec.seconds} raises the timeout for long test variants. */
     private static final int TIMEOUT_SECONDS = Integer.getInteger("exec.seconds", 120);
 
     private Exec() {}
 
-    /** What a tool answered; bytes are read as ISO-8859-1, so that none is lost. */
+    /** The result of a command. Output is decoded as ISO-8859-1, which preserves every byte. */
     public record Result(int exitCode, String stdout, String stderr) {}
 
     /**
-     * Runs {@code command} with {@code stdin} as its whole input.
+     * Runs {@code command} with {@code stdin} as its entire input.
      *
-     * @param environment put over the current environment, from which {@code ETCD*} is removed
+     * @param environment variables added to the current environment, from which {@code ETCD*}
+     *     variables are removed
      */
     public static Result run(List<String> command, Map<String, String> environment, String stdin) {
         ProcessBuilder builder = new ProcessBuilder(command);
@@ -36,7 +37,7 @@ public final class Exec {
             try (OutputStream input = process.getOutputStream()) {
                 input.write(stdin.getBytes(StandardCharsets.ISO_8859_1));
             } catch (IOException brokenPipe) {
-                // A tool that refuses its command line ends without reading its input.
+                // A tool that rejects its command line exits without reading its input.
                 if (process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         && process.exitValue() == 0) {
                     throw brokenPipe;

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Three server processes as one cluster, each behind a relay that can be silenced, to be killed,
- * stopped, cut off and replaced while clients are at work.
+ * A cluster of server processes whose members can be killed, paused, partitioned and replaced under
+ * load. Peer traffic passes through a {@link PeerNetwork} proxy.
  */
 public final class FaultInjectingCluster implements AutoCloseable {
     private static final long NO_PROCESS = -1;
@@ -35,21 +35,17 @@ public final class FaultInjectingCluster implements AutoCloseable {
     private final List<Node> nodes = new ArrayList<>();
 
     /**
-     * Starts the members and waits until all serve.
+     * Starts the members and waits until all are ready.
      *
-     * @param storage plugin of each member
-     * @param flags more, for all of them
+     * @param storage the storage plugin of each member
+     * @param flags additional flags for all members
      */
     public FaultInjectingCluster(
             Members members, String transport, List<String> storage, String... flags) {
         this(members, transport, storage, Map.of(), flags);
     }
 
-    /**
-     * As above.
-     *
-     * @param environment variables of all processes
-     */
+    /** Starts the members with additional environment variables. */
     public FaultInjectingCluster(
             Members members,
             String transport,
@@ -65,7 +61,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
                 flags);
     }
 
-    /** A cluster with members of etcd's own: one member for each program. */
+    /** Starts a cluster with one member per binary, which may be etcd or Quorate. */
     public static FaultInjectingCluster mixed(
             Members members, List<Path> programs, String... flags) {
         return new FaultInjectingCluster(
@@ -116,7 +112,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
                         "--initial-advertise-peer-urls=" + node.peerUrl(),
                         "--initial-cluster=" + initialCluster,
                         "--initial-cluster-state=" + state,
-                        // So that members that come back get snapshots too.
+                        // Low enough that restarted members sometimes need a snapshot.
                         "--snapshot-count=400");
         if (node.program.equals(Binaries.quorate())) {
             member.withProductionJit();
@@ -135,7 +131,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         return member.addFlags(flags);
     }
 
-    /** Where a member runs: its name and its ports, which a new one in its place has again. */
+    /** A slot in the cluster: a name and ports that a replacement member reuses. */
     public final class Node {
         public final String name;
         private final Path program;
@@ -175,7 +171,10 @@ public final class FaultInjectingCluster implements AutoCloseable {
             return name + "=" + peerUrl();
         }
 
-        /** Whether what is killed here has lost all it had, or its membership, and is replaced. */
+        /**
+         * Returns whether the member cannot simply be restarted, because it was removed or keeps
+         * its data in memory.
+         */
         public boolean needsReplacement() {
             return removed || storage.equals("memory");
         }
@@ -184,27 +183,27 @@ public final class FaultInjectingCluster implements AutoCloseable {
             return process.isAlive();
         }
 
-        /** SIGKILL. */
+        /** Sends SIGKILL. */
         public void kill() {
             process.kill();
         }
 
-        /** Starts it again on its data, without waiting. */
+        /** Restarts the member on its data, without waiting for it to be ready. */
         public void start() {
             process.launch();
         }
 
-        /** Bytes of memory that the process has now. */
+        /** Returns the resident set size in bytes. */
         public long residentBytes() {
             return process.residentBytes();
         }
 
-        /** SIGSTOP. */
+        /** Sends SIGSTOP. */
         public void pause() {
             signal("-STOP");
         }
 
-        /** SIGCONT. */
+        /** Sends SIGCONT. */
         public void resume() {
             signal("-CONT");
         }
@@ -214,7 +213,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
                 Process kill =
                         new ProcessBuilder("kill", signal, Long.toString(process.pid())).start();
                 if (!kill.waitFor(10, TimeUnit.SECONDS)) {
-                    throw new AssertionError("kill " + signal + " hangs");
+                    throw new AssertionError("kill " + signal + " timed out");
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -223,7 +222,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
             }
         }
 
-        /** A client that talks to this member only. */
+        /** Returns a client for this member only. */
         public Client client() {
             return Client.connect(
                     ClientConfig.of(endpoint()).withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT));
@@ -245,14 +244,14 @@ public final class FaultInjectingCluster implements AutoCloseable {
         return nodes;
     }
 
-    /** A client that goes round all members. */
+    /** Returns a client that balances over all members. */
     public Client client() {
         String[] endpoints = nodes.stream().map(Node::endpoint).toArray(String[]::new);
         return Client.connect(
                 ClientConfig.of(endpoints).withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT));
     }
 
-    /** The member that leads by its own account. */
+    /** Returns a member that reports itself as the leader. */
     public Optional<Node> leader() {
         for (Node node : nodes) {
             Optional<StatusResponse> status = node.isAlive() ? node.status() : Optional.empty();
@@ -264,7 +263,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Nothing gets from this member to the others or back. */
+    /** Partitions a member from all others, in both directions. */
     public void isolate(Node victim) {
         for (Node other : nodes) {
             if (other != victim) {
@@ -273,7 +272,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         }
     }
 
-    /** What others send to this member comes through at this rate, in bytes per second. */
+    /** Limits the traffic from each other member to this one, in bytes per second. */
     public void throttle(Node receiver, long rate) {
         for (Node other : nodes) {
             if (other != receiver) {
@@ -282,7 +281,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         }
     }
 
-    /** Bytes from one to the other that was slowed. */
+    /** Returns the bytes that have passed a throttled link. */
     public long bytesTransferred(Node from, Node to) {
         return network.bytesTransferred(from.name, to.name);
     }
@@ -292,8 +291,9 @@ public final class FaultInjectingCluster implements AutoCloseable {
     }
 
     /**
-     * Removes a member, loses its data, and adds another at the same URLs; false when the cluster
-     * refused or did not answer, and the old one goes on if it is still a member.
+     * Removes a member, discards its data, and adds a new one with the same URLs. Returns false if
+     * a membership change was rejected or timed out; the old member then keeps running unless it
+     * was removed.
      */
     public boolean replace(Node node) {
         try (Client client = client()) {

@@ -25,19 +25,19 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One server process, ours or a real etcd, on ports and in a folder of its own, which can be
- * stopped, killed and started again on the same data. It is a cluster of one unless it is said to
- * be {@linkplain #asClusterMember in one} with others.
+ * A Quorate or etcd server process with its own ports and directory, which can be stopped, killed
+ * and restarted on the same data. It forms a single-member cluster unless {@link #asClusterMember}
+ * is called.
  *
- * <p>Used by one thread, but for {@link #kill()}, which any thread may call.
+ * <p>Not thread-safe, except for {@link #kill()}.
  */
 public final class Member {
-    /** What every server writes on its standard error once clients are served. */
+    /** The message that both servers log when they are ready for clients. */
     private static final String READY_MESSAGE = "ready to serve client requests";
 
     /**
-     * For one that writes at full speed on a slow disk: its requests may take 65 seconds, and not
-     * seven. Alone, it does not wait for an election.
+     * Raises the request timeout from 7 to 65 seconds, for full-speed writes on a slow disk. A
+     * single member does not wait for an election, so start-up is unaffected.
      */
     public static final String LONG_TIMEOUT_FLAG = "--election-timeout=30000";
 
@@ -78,13 +78,19 @@ public final class Member {
         this.flags = new ArrayList<>(flags);
     }
 
-    /** Leaves the name and the initial cluster to {@link #addFlags} and {@link #withEnv}. */
+    /**
+     * Omits the default name and initial cluster, which the caller sets with {@link #addFlags} or
+     * {@link #withEnv}.
+     */
     public Member asClusterMember() {
         singleMember = false;
         return this;
     }
 
-    /** Asks for TLS at both of its addresses; the keys come by {@link #addFlags}. */
+    /**
+     * Uses {@code https} for the client and peer URLs. Certificates are configured with {@link
+     * #addFlags}.
+     */
     public Member withTls() {
         scheme = "https";
         return this;
@@ -96,33 +102,33 @@ public final class Member {
         return this;
     }
 
-    /** Gives more flags to later starts. */
+    /** Adds flags for subsequent starts. */
     public Member addFlags(String... extraFlags) {
         flags.addAll(List.of(extraFlags));
         return this;
     }
 
-    /** Sets a variable of the process's environment, for later starts. */
+    /** Sets an environment variable for subsequent starts. */
     public Member withEnv(String variable, String value) {
         environment.put(variable, value);
         return this;
     }
 
-    /** Starts the process and waits until it serves; fails with its log when it does not. */
+    /** Starts the process and waits until it is ready. A failure includes its log. */
     public void start() {
         CompletableFuture<String> ready = whenReady();
         launch();
         await(ready);
     }
 
-    /** Completes when the process, perhaps one yet to be started, has written that it serves. */
+    /** Returns a future that completes when the current or next process logs that it is ready. */
     public CompletableFuture<String> whenReady() {
         return whenLogged(READY_MESSAGE);
     }
 
     /**
-     * Completes with the next line that holds {@code text}; exceptionally when the process ends
-     * before.
+     * Returns a future for the next log line that contains {@code text}. It fails if the process
+     * exits first.
      */
     public CompletableFuture<String> whenLogged(String text) {
         CompletableFuture<String> line = new CompletableFuture<>();
@@ -130,7 +136,7 @@ public final class Member {
         return line;
     }
 
-    /** Waits for what {@link #whenLogged} returned; fails with the log when it does not come. */
+    /** Waits for a future from {@link #whenLogged}. A failure includes the log. */
     public void await(CompletableFuture<String> line) {
         try {
             line.orTimeout(START_SECONDS, TimeUnit.SECONDS).join();
@@ -139,12 +145,12 @@ public final class Member {
         }
     }
 
-    /** Starts the process without waiting for it to serve. */
+    /** Starts the process without waiting for it to be ready. */
     public void launch() {
-        if (isAlive()) throw new IllegalStateException(name + " runs already");
+        if (isAlive()) throw new IllegalStateException(name + " is already running");
         ProcessBuilder builder = new ProcessBuilder(command());
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
-        // A start script must take the JDK that the tests run on, not the machine's usual one.
+        // Make the start script use the tests' JDK rather than the machine's default.
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().putAll(environment);
         if (!jvmOptions.isEmpty()) {
@@ -177,10 +183,10 @@ public final class Member {
     }
 
     /**
-     * Copies what the process prints to the log file and tells the threads that wait for a line.
+     * Copies the process's output to the log file and completes the futures that wait for a line.
      */
     private void copyOutput(Process source) {
-        IOException failure = new IOException("the process ended");
+        IOException failure = new IOException("the process exited");
         try (BufferedReader lines = source.inputReader(StandardCharsets.UTF_8);
                 BufferedWriter log =
                         Files.newBufferedWriter(
@@ -205,14 +211,15 @@ public final class Member {
         }
     }
 
-    /** Asks the process to stop (SIGTERM) and returns its exit code. */
+    /** Sends SIGTERM and returns the exit code. */
     public int stop() {
-        // Process.destroy() would close our end of its output, and SIGPIPE would end it first.
+        // Process.destroy() would close the output pipe, and SIGPIPE would preempt the graceful
+        // shutdown.
         process.toHandle().destroy();
         return awaitExit();
     }
 
-    /** Waits for the process to end by itself and returns its exit code. */
+    /** Waits for the process to exit and returns its exit code. */
     public int awaitExit() {
         try {
             if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
@@ -225,7 +232,7 @@ public final class Member {
         }
     }
 
-    /** Whether the process ends by itself within that time. */
+    /** Returns whether the process exits within the given time. */
     public boolean exitsWithin(long time, TimeUnit unit) {
         try {
             return process.waitFor(time, unit);
@@ -234,13 +241,13 @@ public final class Member {
         }
     }
 
-    /** Kills the process at once (SIGKILL) and waits until it is gone. */
+    /** Sends SIGKILL and waits until the process has exited. */
     public void kill() {
         Process victim = process;
         Thread outputReader = reader;
         if (victim == null) return;
         Processes.kill(victim);
-        // Or the end of its output would be taken for the end of the next start.
+        // Otherwise the end of this process's output could fail the futures of the next start.
         try {
             outputReader.join();
         } catch (InterruptedException e) {
@@ -248,12 +255,12 @@ public final class Member {
         }
     }
 
-    /** Stops the process where it is (SIGSTOP); the kernel goes on to accept connections for it. */
+    /** Sends SIGSTOP. The kernel continues to accept connections for the process. */
     public void pause() {
         signal("STOP");
     }
 
-    /** Lets a paused process go on (SIGCONT). */
+    /** Sends SIGCONT. */
     public void resume() {
         signal("CONT");
     }
@@ -274,7 +281,10 @@ public final class Member {
         return process.pid();
     }
 
-    /** {@code 127.0.0.1:PORT} of the client listener, with its scheme where that is https. */
+    /**
+     * Returns {@code 127.0.0.1:PORT} of the client listener, prefixed with {@code https://} if it
+     * uses TLS.
+     */
     public String endpoint() {
         return (scheme.equals("https") ? "https://" : "") + "127.0.0.1:" + clientPort;
     }
@@ -291,7 +301,7 @@ public final class Member {
         return name;
     }
 
-    /** Holds the data and the log. */
+    /** Returns the directory that holds the data directory and the log. */
     public Path directory() {
         return directory;
     }
@@ -309,14 +319,14 @@ public final class Member {
     }
 
     /**
-     * Waits until the process has printed this; fails with the log when it does not. For what it
-     * says of a call that was answered: the answer may be here before the line.
+     * Waits until the log contains the text. A response can arrive before the corresponding log
+     * line is written.
      */
     public void awaitLog(String text) {
         Cluster.await(() -> log().contains(text), () -> ": " + text + diagnostics());
     }
 
-    /** All that the process has printed, over all its starts. */
+    /** Returns the output of all starts of this member. */
     public String log() {
         try {
             return Files.exists(logFile()) ? Files.readString(logFile()) : "";
@@ -325,19 +335,19 @@ public final class Member {
         }
     }
 
-    /** The end of the log, for the message of a failed test. */
+    /** Returns the command line and the end of the log, for failure messages. */
     public String diagnostics() {
         String log = log();
         String tail = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
         return "\n--- " + name + ": " + String.join(" ", command()) + "\n" + tail + "\n---\n";
     }
 
-    /** A metric without labels, or the sum over all of them. */
+    /** Returns the value of a metric, summed over all label sets. */
     public double metric(String name) {
         return metric(name, "");
     }
 
-    /** The sum of a metric over those of its labels whose line holds {@code label}. */
+    /** Returns the sum of the metric's samples whose line contains {@code label}. */
     public double metric(String name, String label) {
         URI uri = URI.create("http://" + endpoint() + "/metrics");
         try (InputStream in = uri.toURL().openStream()) {
@@ -352,7 +362,7 @@ public final class Member {
         }
     }
 
-    /** Resident memory of the process in bytes. */
+    /** Returns the resident set size in bytes. */
     public long residentBytes() {
         try {
             return Files.readAllLines(Path.of("/proc", Long.toString(pid()), "status")).stream()
@@ -371,9 +381,10 @@ public final class Member {
     }
 
     /**
-     * A port that is free now and that nobody got before: one whose server is yet to be started is
-     * free, too. Below those that Linux gives to connections which go out, for one of these could
-     * take it while its server is away. A server that finds it taken fails its start by name.
+     * Returns a free port that this JVM has not handed out before, since an earlier one may belong
+     * to a server that has not started yet. Ports are below Linux's ephemeral range, so an outgoing
+     * connection cannot take one while its server is down. If the port is taken anyway, the server
+     * fails to start with a clear error.
      */
     public static int freePort() {
         while (true) {

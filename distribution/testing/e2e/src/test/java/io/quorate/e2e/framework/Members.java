@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The server processes of one test (or of one test class): all are destroyed when it ends, also
- * when it fails. A failed test prints the end of each server's log and keeps the folders.
+ * A JUnit extension that owns the server processes of a test or test class and kills them at the
+ * end. If a test fails, it prints the end of each log and keeps the directories.
  */
 public final class Members implements AfterEachCallback, AfterAllCallback {
     private static final Pattern ISO_DURATION = Pattern.compile("\"[^\"]*\":\"-?PT[0-9.]+[HMS]");
@@ -37,17 +37,17 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
         this.scope = scope;
     }
 
-    /** Servers that live as long as one test method; for an instance field. */
+    /** Returns an extension for an instance field, whose servers live for one test method. */
     public static Members perTest() {
         return new Members(Scope.TEST);
     }
 
-    /** Servers shared by the methods of a class; for a static field. */
+    /** Returns an extension for a static field, whose servers are shared by the class. */
     public static Members perClass() {
         return new Members(Scope.CLASS);
     }
 
-    /** A new empty folder, removed after a test that passes. */
+    /** Creates an empty directory, which is deleted if the test passes. */
     public synchronized Path newDirectory(String name) {
         try {
             Files.createDirectories(Binaries.scratchDirectory());
@@ -59,19 +59,19 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
         }
     }
 
-    /** Starts a server of one member in a new folder and waits until it serves. */
+    /** Starts a single-member cluster in a new directory and waits until it is ready. */
     public Member start(String name, Path executable, String... flags) {
         Member member = create(name, executable, flags);
         member.start();
         return member;
     }
 
-    /** A member with ports and a folder of its own, not yet started. */
+    /** Creates an unstarted member with its own ports and directory. */
     public synchronized Member create(String name, Path executable, String... flags) {
         return createIn(newDirectory(name), name, executable, flags);
     }
 
-    /** A member that keeps its data and its log in a given folder, not yet started. */
+    /** Creates an unstarted member that keeps its data and log in the given directory. */
     public synchronized Member createIn(
             Path directory, String name, Path executable, String... flags) {
         Member member = new Member(name, executable, directory, List.of(flags));
@@ -83,7 +83,7 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
     public void afterEach(ExtensionContext context) {
         if (context.getExecutionException().isPresent()) {
             failed = true;
-            // A class that shares servers compares outputs; their logs would bury the difference.
+            // Classes that share servers compare outputs, and the logs would bury the difference.
             if (scope == Scope.TEST) {
                 members.forEach(member -> System.err.println(member.diagnostics()));
             }
@@ -94,7 +94,7 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
     @Override
     public void afterAll(ExtensionContext context) {
         failed |= context.getExecutionException().isPresent();
-        // The end of a class inside is heard of too.
+        // This callback also runs after each nested class.
         boolean nested = context.getRequiredTestClass().isAnnotationPresent(Nested.class);
         if (scope == Scope.CLASS && !nested) cleanUp();
     }
@@ -107,12 +107,12 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
         directories.clear();
     }
 
-    /** Tools read durations as Go prints them, {@code 327.1ms}, whichever line they stand in. */
+    /** Log consumers expect durations in Go's format, such as {@code 327.1ms}, in every line. */
     private static void assertNoIsoDurations(Member member) {
         Matcher matcher = ISO_DURATION.matcher(member.log());
         if (matcher.find()) {
             throw new AssertionError(
-                    "the log has a duration in Java's form: "
+                    "the log contains an ISO 8601 duration: "
                             + matcher.group()
                             + member.diagnostics());
         }

@@ -20,11 +20,12 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Draws calls of the KV and Lease services: few keys, so that they meet, of odd bytes, so that
- * order and range ends matter; revisions close to the current and the compacted one; and about one
- * call in ten that a server must refuse.
+ * Generates random KV and Lease requests. It uses few keys, so that requests collide; unusual
+ * bytes, so that ordering and range ends matter; and revisions near the current and the compact
+ * revision. About one request in ten must be rejected.
  *
- * <p>What is drawn depends on the seed and on the answers observed, which depend on the seed alone.
+ * <p>The sequence depends on the seed and on the observed responses, which in turn depend only on
+ * the seed.
  */
 public final class OperationGenerator {
     private static final byte[] ALPHABET = {0, 1, 'a', 'b', (byte) 0x7f, (byte) 0xff};
@@ -32,18 +33,18 @@ public final class OperationGenerator {
     private static final int LEASES = 6;
     private static final int UNKNOWN_LEASE = 99;
 
-    /** No lease may end by itself: when it would is up to the clock. */
+    /** Long enough that no lease expires, which would depend on timing. */
     private static final long TTL_SECONDS = 100_000;
 
     private static final int MAX_TXN_DEPTH = 3;
     private static final int MANY_OPS = 126;
 
-    /** Between the limit of a request and that of a gRPC message. */
+    /** Above the request size limit but below the gRPC message limit. */
     private static final int LARGE_BYTES = 1_700_000;
 
     /**
-     * Whether to draw also what is known to be answered otherwise; {@code README.md} lists it.
-     * {@code -DknownDifferences=true} shows whether that is still so.
+     * Whether to include requests for which Quorate is known to differ from etcd, as listed in
+     * {@code README.md}. {@code -DknownDifferences=true} shows whether they still differ.
      */
     private static final boolean KNOWN_DIFFERENCES = Boolean.getBoolean("knownDifferences");
 
@@ -53,18 +54,20 @@ public final class OperationGenerator {
     private long revision = 1;
     private long compacted;
 
-    /** Whether deletes of the transaction being drawn may go on to the end of all keys. */
+    /** Whether deletes in the current transaction may have no upper bound. */
     private boolean unboundedDeletes;
 
     /**
-     * @param leases whether to call the Lease service; without it every lease is unknown
+     * Creates a generator.
+     *
+     * @param leases whether to use the Lease service; otherwise every lease ID is unknown
      */
     public OperationGenerator(long seed, boolean leases) {
         random = new Random(seed);
         this.leases = leases;
     }
 
-    /** Learns the revisions that the next calls are drawn around. */
+    /** Records the current and compact revisions, around which later requests are generated. */
     public void observe(ApiOperation operation, CanonicalResponse response) {
         revision = Math.max(revision, response.revision());
         if (operation instanceof ApiOperation.Compact(var request) && response.ok()) {
@@ -151,7 +154,7 @@ public final class OperationGenerator {
         };
     }
 
-    /** A revision that can be read and hashed. */
+    /** Returns a revision that can be read and hashed. */
     public long hashableRevision() {
         return hashableRevision(randomRetainedRevision());
     }
@@ -204,8 +207,8 @@ public final class OperationGenerator {
     }
 
     /**
-     * Streams that take the keys in order: each piece is sorted by itself, goes on behind its last
-     * key, and which of several equals is the last differs (row KV-15).
+     * Restricts streamed ranges to key order. Otherwise each chunk is sorted separately and resumes
+     * after its last key, which is unspecified among ties.
      */
     private static RangeRequest withKeyOrder(RangeRequest request) {
         boolean sorted =
@@ -214,9 +217,9 @@ public final class OperationGenerator {
         return sorted ? request.toBuilder().clearSortTarget().build() : request;
     }
 
-    /** The request, now and then with a sort that there is not. */
+    /** Occasionally gives the request an invalid sort order or target. */
     private RangeRequest maybeWithInvalidSort(RangeRequest request) {
-        // With two mistakes in one request it matters which is found first.
+        // With two errors in one request, the result would depend on validation order.
         if (!KNOWN_DIFFERENCES && request.getKey().isEmpty()) return request;
         if (oneIn(150)) return request.toBuilder().setSortOrderValue(3 + random.nextInt(5)).build();
         if (oneIn(150)) {
@@ -237,7 +240,7 @@ public final class OperationGenerator {
     private CompactionRequest compaction() {
         long target = oneIn(4) ? compacted + random.nextInt(3) - 1 : randomRetainedRevision();
         if (oneIn(10)) target = revision + random.nextInt(3);
-        // Physical: whether the entries are gone when the call returns must not be up to the clock.
+        // Physical, so that the state after the response does not depend on timing.
         return CompactionRequest.newBuilder().setRevision(target).setPhysical(true).build();
     }
 
@@ -263,7 +266,8 @@ public final class OperationGenerator {
 
     private TxnRequest txn() {
         unboundedDeletes = oneIn(4);
-        // Most are careful not to name a key twice: a random transaction nearly always does.
+        // Most transactions avoid duplicate keys, which a purely random one would almost always
+        // have.
         Set<ByteString> usedKeys = oneIn(8) ? null : new HashSet<>();
         return txn(1, usedKeys);
     }
@@ -328,7 +332,7 @@ public final class OperationGenerator {
                         .setResultValue(random.nextInt(4))
                         .setTargetValue(random.nextInt(5));
         if (oneIn(5)) compare.setRangeEnd(rangeEnd(key));
-        // The member of the union goes by the target, but for one in ten (row TX-14).
+        // The oneof field matches the target except in one case out of ten.
         int union = oneIn(10) ? random.nextInt(6) : compare.getTargetValue();
         switch (union) {
             case 0 -> compare.setVersion(random.nextInt(4));

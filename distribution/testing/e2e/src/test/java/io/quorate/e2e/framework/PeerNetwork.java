@@ -22,11 +22,11 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The network between server processes: a relay in front of the peer port of each, which knows the
- * dialler and can silence or slow any pair. What was sent into a silent link comes when the link is
- * whole again, as in a real network; so members hear what was said long ago.
+ * A TCP proxy in front of each member's peer port that can partition or throttle any pair of
+ * members. Data sent into a partitioned link is delivered when the link heals, as in a real
+ * network, so members receive stale messages.
  *
- * <p>The dialler of a connection is the process that holds the other end, by Linux' {@code /proc}.
+ * <p>The source member of a connection is identified through Linux's {@code /proc}.
  */
 final class PeerNetwork implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 16;
@@ -41,13 +41,13 @@ final class PeerNetwork implements AutoCloseable {
 
     private volatile boolean noDelay;
 
-    // Guarded by the monitor.
+    // Guarded by this.
     private final Set<Link> blocked = new HashSet<>();
 
     /**
-     * Opens a relay in front of a peer port; returns the relay's port.
+     * Starts a proxy in front of a peer port and returns the proxy's port.
      *
-     * @param process id of the process that has the name, at any time
+     * @param process supplies the member's current PID
      */
     int addProxy(String name, int peerPort, LongSupplier process) {
         processes.put(name, process);
@@ -61,13 +61,15 @@ final class PeerNetwork implements AutoCloseable {
         }
     }
 
-    /** Nothing gets from one to the other or back, until {@link #heal}. */
+    /** Blocks traffic between two members in both directions until {@link #heal}. */
     synchronized void partition(String first, String second) {
         blocked.add(new Link(first, second));
         blocked.add(new Link(second, first));
     }
 
-    /** Later connections pass small writes on at once; a one-way stream would wait for each ACK. */
+    /**
+     * Sets {@code TCP_NODELAY} on later connections; otherwise a one-way stream waits for each ACK.
+     */
     void noDelay() {
         noDelay = true;
     }
@@ -78,21 +80,21 @@ final class PeerNetwork implements AutoCloseable {
     }
 
     /**
-     * From one to the other no more bytes get through in a second than these, on all connections
-     * together: each has its turn, so that short messages get past a long one.
+     * Limits the total bandwidth from one member to another. Connections share it fairly, so short
+     * messages overtake a long transfer.
      *
-     * @param bytesPerSecond in bytes per second, positive
+     * @param bytesPerSecond bytes per second; positive
      */
     void throttle(String from, String to, long bytesPerSecond) {
         throttles.put(new Link(from, to), new Throttle(bytesPerSecond));
     }
 
-    /** How many bytes a {@linkplain #throttle slowed} way has let through. */
+    /** Returns the bytes that have passed a {@linkplain #throttle throttled} link. */
     long bytesTransferred(String from, String to) {
         return throttles.get(new Link(from, to)).bytesTransferred();
     }
 
-    /** Bytes that pass in a second, from all senders. */
+    /** A bandwidth limit shared by all connections of a link. */
     private static final class Throttle {
         private final long bytesPerSecond;
         private long transferred;
@@ -102,7 +104,7 @@ final class PeerNetwork implements AutoCloseable {
             this.bytesPerSecond = bytesPerSecond;
         }
 
-        /** Comes back when so many bytes are through. */
+        /** Blocks until the bytes may pass. */
         void acquire(int bytes) throws InterruptedException {
             TimeUnit.NANOSECONDS.sleep(reserve(bytes) - System.nanoTime());
         }
@@ -142,7 +144,7 @@ final class PeerNetwork implements AutoCloseable {
     private void connect(Socket source, String to, int peerPort) {
         Optional<String> from = sourceMember(source);
         try {
-            // The dialler is gone already.
+            // The source process has already exited.
             if (from.isEmpty()) {
                 source.close();
                 return;
@@ -170,7 +172,7 @@ final class PeerNetwork implements AutoCloseable {
                 out.write(buffer, 0, length);
             }
         } catch (IOException closed) {
-            // One of the two processes is gone, or the test is over.
+            // One of the processes exited or the test ended.
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         } finally {
@@ -188,7 +190,7 @@ final class PeerNetwork implements AutoCloseable {
         }
     }
 
-    // ---- the dialler of a connection
+    // ---- identifying the source of a connection
 
     private Optional<String> sourceMember(Socket accepted) {
         Optional<String> inode = inode(accepted.getPort(), accepted.getLocalPort());
@@ -199,7 +201,7 @@ final class PeerNetwork implements AutoCloseable {
                         .findFirst());
     }
 
-    /** The inode of the socket that has these ports, as the dialler sees it. */
+    /** Returns the inode of the socket with these ports, from the source's point of view. */
     private static Optional<String> inode(int localPort, int remotePort) {
         String local = ":%04X".formatted(localPort);
         String remote = ":%04X".formatted(remotePort);

@@ -3,15 +3,15 @@ package io.quorate.e2e.framework;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** How tests end the processes that they started. */
+/** Terminates processes that tests have started. */
 public final class Processes {
     private Processes() {}
 
     /**
-     * Kills a process and what it has started at once (SIGKILL), and waits until they are gone.
+     * Sends SIGKILL to a process and its descendants, and waits until they have exited.
      *
-     * <p>Not by {@code onExit()}: for a process that is gone by then it waits for the process that
-     * has got its number since, and threads have numbers too.
+     * <p>It does not use {@code onExit()}, which can wait for an unrelated process or thread that
+     * has reused the PID.
      */
     public static void kill(Process process) {
         List<ProcessHandle> children = process.descendants().toList();

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
-/** {@code grpc-proxy start} of a server program, on a port of its own. */
+/** A {@code grpc-proxy start} process of either server binary, on its own port. */
 public final class ProxyProcess implements AutoCloseable {
     private static final String READY_MESSAGE = "started gRPC proxy";
     private static final long START_SECONDS = 60;
@@ -25,7 +25,7 @@ public final class ProxyProcess implements AutoCloseable {
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final StringBuffer log = new StringBuffer();
 
-    /** Starts it and waits until it serves. */
+    /** Starts the proxy and waits until it is ready. */
     public ProxyProcess(Path executable, String endpoints, List<String> flags) {
         List<String> command =
                 new ArrayList<>(
@@ -64,14 +64,14 @@ public final class ProxyProcess implements AutoCloseable {
         } catch (IOException e) {
             ready.completeExceptionally(e);
         }
-        ready.completeExceptionally(new IOException("the process ended"));
+        ready.completeExceptionally(new IOException("the process exited"));
     }
 
     public String endpoint() {
         return endpoint;
     }
 
-    /** A client of the proxy whose calls take at most so long. */
+    /** Returns a client of the proxy with the given request timeout. */
     public Client client(Duration timeout) {
         return Client.connect(ClientConfig.of(endpoint).withTimeouts(timeout, timeout));
     }

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A connection of HTTP/1.1 that sends what it is given, right or wrong, which no client library
- * does. Texts are bytes: a character for each. One thread at a time.
+ * An HTTP/1.1 connection that sends requests verbatim, including invalid ones that client libraries
+ * would reject. Request strings have one character per byte. Not thread-safe.
  */
 public final class RawHttpConnection implements AutoCloseable {
     private static final int READ_TIMEOUT_MILLIS = 30_000;
@@ -26,9 +26,9 @@ public final class RawHttpConnection implements AutoCloseable {
     private long remaining;
 
     /**
-     * What comes before the body.
+     * The status and headers of a response.
      *
-     * @param headers by their names in small letters
+     * @param headers the headers by lower-case name
      */
     public record Head(int status, Map<String, String> headers) {
         public String header(String name) {
@@ -44,9 +44,9 @@ public final class RawHttpConnection implements AutoCloseable {
     }
 
     /**
-     * Sends a request; {@link #head} is to follow.
+     * Sends a request; call {@link #head} next.
      *
-     * @param headers lines of the head, each with its end; the length of the body is added
+     * @param headers header lines, each ending in CRLF; {@code Content-Length} is added
      */
     public void send(String method, String target, String headers, String body) throws IOException {
         String request =
@@ -61,7 +61,7 @@ public final class RawHttpConnection implements AutoCloseable {
         headRequest = method.equals("HEAD");
     }
 
-    /** Reads the head of the answer. */
+    /** Reads the status line and headers of the response. */
     public Head readHead() throws IOException {
         int status = Integer.parseInt(readLine().split(" ", 3)[1]);
         Map<String, String> received = new TreeMap<>();
@@ -79,7 +79,10 @@ public final class RawHttpConnection implements AutoCloseable {
         return head;
     }
 
-    /** The next piece of the body, which is an event in a stream of them; empty at its end. */
+    /**
+     * Reads the next chunk of the body, which is one event in a watch stream. Returns an empty
+     * string at the end.
+     */
     public String readChunk() throws IOException {
         if (head.header("transfer-encoding").equals("chunked")) {
             String chunk = readString(Integer.parseInt(readLine(), 16));
@@ -91,28 +94,28 @@ public final class RawHttpConnection implements AutoCloseable {
         return rest;
     }
 
-    /** All that is left of the body. */
+    /** Reads the rest of the body. */
     public String readBody() throws IOException {
         StringBuilder body = new StringBuilder();
         for (String chunk = readChunk(); !chunk.isEmpty(); chunk = readChunk()) body.append(chunk);
         return body.toString();
     }
 
-    /** Whether the server has said that no other request may follow. */
+    /** Returns whether the last response had {@code Connection: close}. */
     public boolean isClosing() {
         return head != null && head.header("connection").equals("close");
     }
 
     private String readString(int bytes) throws IOException {
         byte[] received = in.readNBytes(bytes);
-        if (received.length < bytes) throw new EOFException("an answer that is cut off");
+        if (received.length < bytes) throw new EOFException("truncated response");
         return new String(received, StandardCharsets.UTF_8);
     }
 
     private String readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int b = in.read(); b != '\n'; b = in.read()) {
-            if (b < 0) throw new EOFException("an answer that is cut off");
+            if (b < 0) throw new EOFException("truncated response");
             if (b != '\r') line.write(b);
         }
         return line.toString(StandardCharsets.ISO_8859_1);

@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The files that the build has packed, and a shell to look at them with. */
+/** Locates the release artifacts of the build, and runs shell scripts to inspect them. */
 public final class ReleaseArtifacts {
     public static final String VERSION = System.getProperty("quorate.version", "");
 
     private ReleaseArtifacts() {}
 
-    /** The result of this version whose name ends so. */
+    /** Returns the artifact whose file name has this suffix. */
     public static Path file(String suffix) throws IOException {
         Path directory = Binaries.home().toAbsolutePath().getParent();
         return Files.readAllLines(directory.resolve("SHA256SUMS")).stream()
@@ -28,18 +28,20 @@ public final class ReleaseArtifacts {
                         new AssertionError("no *" + suffix + "; mvn -Ppackaging verify builds it"));
     }
 
-    /** Skips a test without these programs; where {@code CI} is set it fails. */
+    /** Skips the test if a program is missing, or fails it if {@code CI} is set. */
     public static void requirePrograms(String... programs) {
         for (String program : programs) {
             if (trySh(Path.of("/"), "command -v " + program).exitCode() == 0) continue;
             String message =
-                    "no " + program + "; see distribution/testing/e2e/src/test/sh/package-tools.sh";
+                    program
+                            + " not found; see"
+                            + " distribution/testing/e2e/src/test/sh/package-tools.sh";
             if (System.getenv("CI") != null) throw new IllegalStateException(message);
             Assumptions.abort(message);
         }
     }
 
-    /** What a script prints, all of whose commands must succeed. */
+    /** Runs a script with {@code sh -e}, asserts that it succeeds, and returns its output. */
     public static String sh(Path directory, String script, Object... arguments) {
         Exec.Result result = trySh(directory, script, arguments);
         assertEquals(0, result.exitCode(), () -> script + "\n" + result);
@@ -56,7 +58,7 @@ public final class ReleaseArtifacts {
                 "");
     }
 
-    /** What is found by these names, one inside the other, in parsed JSON or YAML. */
+    /** Returns the value at a path in parsed JSON or YAML. */
     public static Object get(Object tree, String... names) {
         for (String name : names) tree = ((Map<?, ?>) tree).get(name);
         return tree;

@@ -8,23 +8,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A script of etcdctl calls, read from {@code sessions/NAME.session}.
+ * A script of etcdctl commands, read from {@code sessions/NAME.session}.
  *
  * <pre>{@code
- * @formats simple json      the values of -w the whole session is run with
- * @clients 3.4 3.7          the etcdctl it is run with
- * @needs leases             before it there are leases 1234 and 5678
- * @needs fresh              the servers are new
- * # rows: CT-20 CT-21       the rows of etcd's behaviour that it shows, see docs/reference/compatibility.md
+ * @formats simple json      the -w formats to run the session with
+ * @clients 3.4 3.7          the etcdctl versions to run it with
+ * @needs leases             leases 1234 and 5678 exist at the start
+ * @needs fresh              the servers are newly started
+ * # rows: CT-20 CT-21       the requirements covered; see docs/reference/compatibility.md
  * # a comment
- * $ put a 'one two'         a call; {rev}, {rev-3} stand for the store's revision before it
+ * $ put a 'one two'         a command; {rev} and {rev-3} refer to the current revision
  * $ txn
- * < value("a") = "one two"  the call's standard input, line by line
+ * < value("a") = "one two"  one line of the command's standard input
  * <
  * }</pre>
  *
- * Words are split as a shell does it: {@code '…'} is taken as it is; in {@code "…"} and bare words
- * {@code \xHH}, {@code \n}, {@code \"} and {@code \\} stand for the byte they name.
+ * Arguments are split as in a shell. Single-quoted text is literal; elsewhere, {@code \xHH}, {@code \n}, {@code \"} and {@code \\} are escape sequences.
  */
 public record SessionScript(
         String name,
@@ -34,11 +33,13 @@ public record SessionScript(
         List<Command> commands) {
 
     /**
-     * @param line where the call stands in the file
+     * One etcdctl command.
+     *
+     * @param line its line number in the file
      */
     public record Command(int line, String text, String stdin) {
 
-        /** The words of the call, in a store of that revision. */
+        /** Returns the arguments, with the revision placeholders replaced. */
         public List<String> args(long revision) {
             return split(withRevision(text, revision));
         }
@@ -47,7 +48,7 @@ public record SessionScript(
     public static SessionScript read(String name) {
         try (InputStream file =
                 SessionScript.class.getResourceAsStream("/sessions/" + name + ".session")) {
-            if (file == null) throw new IllegalArgumentException("no session " + name);
+            if (file == null) throw new IllegalArgumentException("unknown session " + name);
             return parse(name, new String(file.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

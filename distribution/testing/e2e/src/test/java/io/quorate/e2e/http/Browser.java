@@ -28,9 +28,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** A Chromium without a window, used as a person uses it. Each step waits until it can be done. */
+/** Drives a headless Chromium as a user would. Each action waits until its element is available. */
 final class Browser implements AutoCloseable {
-    /** Whether the pictures of {@code docs/operations/console.md} are made anew. */
+    /** Whether to regenerate the screenshots of {@code docs/operations/console.md}. */
     static final boolean TAKE_SCREENSHOTS = Boolean.getBoolean("quorate.console.pictures");
 
     private final ChromeDriver driver;
@@ -39,8 +39,8 @@ final class Browser implements AutoCloseable {
     Browser(Path downloads) {
         this.downloads = downloads;
         var options = new ChromeOptions().setBinary(Binaries.chromium().toFile());
-        // Its sandbox does not start as root. It finds no name but the one that stands for a
-        // stranger.
+        // The sandbox cannot start as root. Only stranger.test, which serves as a cross-origin
+        // host, resolves.
         options.addArguments(
                 "--headless",
                 "--no-sandbox",
@@ -73,7 +73,7 @@ final class Browser implements AutoCloseable {
                 Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
     }
 
-    /** Goes there; the page stays when the address differs behind the # alone. */
+    /** Navigates to a URL. The page is not reloaded if only the fragment changes. */
     Browser open(String url) {
         driver.get(url);
         return this;
@@ -84,7 +84,7 @@ final class Browser implements AutoCloseable {
         return this;
     }
 
-    /** Clicks the first button or link that has this text, or a part with it. */
+    /** Clicks the first link or enabled button that has this text, or a descendant with it. */
     Browser click(String text) {
         By by =
                 By.xpath(
@@ -93,7 +93,7 @@ final class Browser implements AutoCloseable {
         return retry("click " + text, () -> driver.findElement(by).click());
     }
 
-    /** Types over what a field has. */
+    /** Replaces the contents of an input field. */
     Browser type(String selector, String text) {
         return retry(
                 "type in " + selector,
@@ -112,10 +112,10 @@ final class Browser implements AutoCloseable {
     }
 
     Browser awaitText(String selector, String text) {
-        return awaitCondition(selector + " has " + text, () -> text(selector).contains(text));
+        return awaitCondition(selector + " contains " + text, () -> text(selector).contains(text));
     }
 
-    /** The text of all that match, with one blank for any white space. */
+    /** Returns the text of all matching elements, with white space collapsed. */
     String text(String selector) {
         String script =
                 "return [...document.querySelectorAll(arguments[0])].map(e => e.innerText).join('"
@@ -123,7 +123,7 @@ final class Browser implements AutoCloseable {
         return driver.executeScript(script, selector).toString().replaceAll("\\s+", " ");
     }
 
-    /** The value of an expression of JavaScript; a promise is waited for. */
+    /** Evaluates a JavaScript expression, and awaits the result if it is a promise. */
     Object eval(String expression) {
         return driver.executeScript("return " + expression);
     }
@@ -134,7 +134,7 @@ final class Browser implements AutoCloseable {
         return this;
     }
 
-    /** Waits for a download whose name ends so. */
+    /** Waits for a download whose file name has this suffix. */
     Path awaitDownload(String suffix) {
         Supplier<Optional<Path>> file =
                 () ->
@@ -147,7 +147,7 @@ final class Browser implements AutoCloseable {
         return file.get().orElseThrow();
     }
 
-    /** Errors of scripts and breaches of the content policy, since the last call. */
+    /** Returns the script errors and Content Security Policy violations since the last call. */
     List<String> consoleErrors() {
         return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
                 .map(LogEntry::getMessage)
@@ -155,7 +155,7 @@ final class Browser implements AutoCloseable {
                 .toList();
     }
 
-    /** Takes a picture for the manual, in light and in dark, where that is asked for. */
+    /** Saves light and dark screenshots for the documentation, if enabled. */
     Browser screenshot(String name) throws IOException {
         if (!TAKE_SCREENSHOTS) return this;
         Path directory =

@@ -35,12 +35,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/** What people do with the console, in a real browser. Its stories share a member and the page. */
+/** Tests the web console in a real browser. The tests share one member and one browser tab. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ConsoleIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
-    /** The long form has a million. */
+    /** The long variant uses a million keys. */
     private static final int KEYS = Integer.getInteger("quorate.console.keys", 1500);
 
     private static final String SEARCH = "input[type=search]";
@@ -88,7 +88,7 @@ final class ConsoleIT {
         return browser.open("http://" + member.endpoint() + "/console/#" + screen);
     }
 
-    /** Opens a screen that remembers nothing of an earlier story. */
+    /** Opens a screen without state left over from an earlier test. */
     private static Browser openFresh(String screen) {
         open("cluster").awaitText("h1", "Cluster");
         return open(screen);
@@ -155,7 +155,7 @@ final class ConsoleIT {
                 .awaitText(".tree", String.format(Locale.ROOT, "/devices/ %,d", KEYS))
                 .press("/");
         browser.awaitCondition(
-                "the folder has the focus",
+                "the prefix has the focus",
                 () -> browser.press(Keys.DOWN).text(":focus").startsWith("/devices/"));
         browser.press(Keys.RIGHT).awaitText(".tree", "sensor-0000000");
         assertFalse(browser.text(".tree").contains("sensor-0000100"));
@@ -254,7 +254,7 @@ final class ConsoleIT {
                                 + " \"local\" }");
     }
 
-    /** A short field of protobuf. */
+    /** Encodes a short length-delimited protobuf field. */
     private static String field(int number, String bytes) {
         return "" + (char) (number << 3 | 2) + (char) bytes.length() + bytes;
     }
@@ -267,7 +267,8 @@ final class ConsoleIT {
         }
         browser.awaitText("9 changes").click("Pause");
         browser.awaitCondition(
-                "no watch", () -> member.metric("etcd_debugging_mvcc_watcher_total") == 0);
+                "the watch is canceled",
+                () -> member.metric("etcd_debugging_mvcc_watcher_total") == 0);
         jsonClient.put("/app/elsewhere", "x");
         run("del /jobs/0003");
         jsonClient.put("/jobs/0004", "{\"state\":\"failed\"}");
@@ -276,7 +277,8 @@ final class ConsoleIT {
                 .awaitText("delete /jobs/0003")
                 .screenshot("watch");
         browser.type(SEARCH, "FAILED")
-                .awaitCondition("it filters", () -> !browser.text("tbody").contains("running"))
+                .awaitCondition(
+                        "the filter is applied", () -> !browser.text("tbody").contains("running"))
                 .awaitText("tbody", "/jobs/0004");
     }
 
@@ -294,7 +296,7 @@ final class ConsoleIT {
     void locksAndElectionsShowHolderAndWaiters() throws IOException {
         long first = 0x694d9b2f51c07a09L;
         for (int i = 0; i < 3; i++) {
-            // The holder has the highest id, so the order is not that of the keys.
+            // The holder has the highest lease ID, so queue order differs from key order.
             long lease = first - i;
             jsonClient.call("/v3/lease/grant", "{'ID':'%d','TTL':%d}", lease, 900 * (i + 1));
             jsonClient.put("/locks/migration/%x".formatted(lease), "", lease);
@@ -324,10 +326,10 @@ final class ConsoleIT {
                         + " out')";
         String consoleHeader = "headers: {'X-Quorate-Console': '1'}";
         browser.open(otherOrigin + "/version");
-        // The member is within that page's reach, but the default of --cors lists no origin.
+        // The page can reach the member, but by default --cors allows no origin.
         assertEquals(403L, browser.eval(fetch.formatted("/v3/kv/txn", put, "")));
         browser.eval(fetch.formatted("/v3/kv/txn", put, "mode: 'no-cors'"));
-        // A name that resolves to the member is not its own origin.
+        // DNS rebinding: a host name that resolves to the member does not count as its origin.
         assertEquals(
                 403L,
                 browser.eval(
@@ -352,7 +354,7 @@ final class ConsoleIT {
         assertTrue(
                 file.contains("\"discovery-password\": \"***\"") && file.contains("xodus"), file);
         assertFalse(file.contains(SECRET));
-        // The folders of this machine do not belong into the manual.
+        // Keep local paths out of the documentation's screenshot.
         browser.eval(
                 "document.querySelectorAll('code.wrap').forEach("
                         + "e => e.firstChild.data = e.innerText.replace(/^\\/.*\\//, '…/'))");
@@ -385,7 +387,8 @@ final class ConsoleIT {
                     browser.eval("document.cookie + localStorage.length + sessionStorage.length"));
             open("keys=/certificates/host-1").awaitText("permission denied");
             browser.awaitCondition(
-                    "it is audited", () -> isAudited("alice", "/console/ask/history", "host-1"));
+                    "the request is in the audit log",
+                    () -> isAudited("alice", "/console/ask/history", "host-1"));
 
             browser.click("Log out");
             logIn("root", "r").click("Users & roles").type("[aria-label=Key]", "/jobs/0100");
@@ -442,7 +445,7 @@ final class ConsoleIT {
         assertEquals(0, restored.exitCode(), restored::stderr);
     }
 
-    /** It ends without a quorum, so it is the last. */
+    /** Runs last, because it leaves the cluster without a quorum. */
     @Test
     @Order(Integer.MAX_VALUE)
     void displayedCommandsAddAndPromoteMember() throws IOException {
@@ -466,12 +469,12 @@ final class ConsoleIT {
 
         long points = points() + (Browser.TAKE_SCREENSHOTS ? 25 : 1);
         browser.awaitCondition(
-                "the charts move",
+                "the charts update",
                 () -> {
                     for (int i = 0; i < 10; i++) {
                         jsonClient.put("/jobs/0001", jsonClient.get("/jobs/0002").orElseThrow());
                     }
-                    // Puts, reads, watchers, and three durations.
+                    // The readings are puts, reads, watchers and three latencies.
                     return points() >= points
                             && browser.text(".chart-value")
                                     .matches("([1-9]\\S*/s ){2}0( \\S+ ms){3}");
@@ -494,7 +497,7 @@ final class ConsoleIT {
         return (Long) browser.eval("+document.querySelector('.chart').dataset.points");
     }
 
-    /** Prints the figures of {@code docs/operations/console.md}; it judges none. */
+    /** Prints the measurements for {@code docs/operations/console.md} without asserting on them. */
     @Test
     @Order(Order.DEFAULT + 1)
     @EnabledIfSystemProperty(named = "quorate.console.keys", matches = ".+")
@@ -506,10 +509,11 @@ final class ConsoleIT {
                             + "all => done(all.getEntries().at(-1).startTime))"
                             + ".observe({type: 'largest-contentful-paint', buffered: true}))";
             System.out.println(
-                    "console: first picture after ms " + browser.eval(largestContentfulPaint));
+                    "console: largest contentful paint in ms: "
+                            + browser.eval(largestContentfulPaint));
         }
         browser.open("about:blank");
-        time("the top of the tree", () -> jsonClient.call("/console/ask/children", "{}"));
+        time("list the root of the key tree", () -> jsonClient.call("/console/ask/children", "{}"));
         for (int searchers : new int[] {3, 0, 3, 0, 3}) {
             AtomicBoolean done = new AtomicBoolean();
             List<Future<?>> searches = new ArrayList<>();
@@ -519,7 +523,7 @@ final class ConsoleIT {
                 }
                 try {
                     time(
-                            "a put while " + searchers + " search",
+                            "put during " + searchers + " concurrent searches",
                             () -> jsonClient.put("/app/timed", "v"));
                 } finally {
                     done.set(true);

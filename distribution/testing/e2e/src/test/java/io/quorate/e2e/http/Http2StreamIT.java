@@ -34,8 +34,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What a busy HTTP/2 connection goes through, with grpc-java's Netty client against the server
- * process: no call fails that should not, and the server's memory stays bounded.
+ * Stresses one HTTP/2 connection with grpc-java's Netty client. No call may fail unexpectedly, and
+ * the server's memory must stay bounded.
  */
 final class Http2StreamIT {
     private static final int TIMEOUT_SECONDS = 120;
@@ -43,7 +43,7 @@ final class Http2StreamIT {
     private static final ByteString LARGE_KEY = ByteString.copyFromUtf8("large");
     private static final ByteString SMALL_KEY = ByteString.copyFromUtf8("small");
 
-    /** How much memory a storm may leave behind: heap that the collector has not yet given back. */
+    /** Allows for heap that the garbage collector has not yet returned to the system. */
     private static final long MAX_RSS_GROWTH_BYTES = 512L << 20;
 
     @RegisterExtension final Members members = Members.perTest();
@@ -53,7 +53,7 @@ final class Http2StreamIT {
 
     @BeforeEach
     void start() throws Exception {
-        // What the collector leaves for later is not what may grow.
+        // Cap the heap, so that uncollected garbage does not count as growth.
         member =
                 members.create("streams", Binaries.quorate())
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
@@ -113,7 +113,7 @@ final class Http2StreamIT {
         assertEquals(100, await(client.kv.range(all)).getCount());
     }
 
-    /** Readers that take nothing: their answers wait in the server, others are served. */
+    /** Responses for clients that do not read wait on the server while other clients are served. */
     @Test
     @Tag("T7")
     void slowReadersDoNotBlockOtherClients() throws Exception {
@@ -133,14 +133,14 @@ final class Http2StreamIT {
         }
     }
 
-    /** Calls given up at once; the connection and its other calls live on. */
+    /** Calls are canceled immediately; the connection and its other calls must survive. */
     @Test
     @Tag("KV-24")
     @Tag("T29")
     void canceledCallsDoNotAffectOtherCalls() throws Exception {
         long before = member.residentBytes();
         AtomicInteger unexpected = new AtomicInteger();
-        // Fewer than the server takes for an attack.
+        // Stay below the rate that the server treats as an attack.
         for (int round = 0; round < 8; round++) {
             List<ListenableFuture<RangeResponse>> kept = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
@@ -149,11 +149,11 @@ final class Http2StreamIT {
             }
             for (var call : kept) assertEquals(1, await(call).getCount());
         }
-        assertEquals(0, unexpected.get(), "calls that failed otherwise than canceled");
+        assertEquals(0, unexpected.get(), "calls that failed for a reason other than cancellation");
         assertMemoryBounded(before);
     }
 
-    /** A server may cut off a client that does nothing but give up calls; it serves the others. */
+    /** The server may disconnect a client that only cancels calls, but must keep serving others. */
     @Test
     @Tag("T29")
     void resetFloodDoesNotAffectOtherConnections() throws Exception {
@@ -208,7 +208,7 @@ final class Http2StreamIT {
                 () -> "resident memory grew by " + (growth >> 20) + " MiB" + member.diagnostics());
     }
 
-    /** A call for the large value that asks for its answer only when told to. */
+    /** A call for the large value that requests its response only when {@code read} is called. */
     private static final class SlowReader extends ClientCall.Listener<RangeResponse> {
         private final CompletableFuture<Integer> response = new CompletableFuture<>();
         private final ClientCall<RangeRequest, RangeResponse> call;

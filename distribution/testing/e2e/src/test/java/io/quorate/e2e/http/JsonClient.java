@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A client that works on a member beside the browser, by JSON. A character stands for a byte. */
+/**
+ * A JSON gateway client that accesses a member independently of the browser. Strings have one
+ * character per byte.
+ */
 record JsonClient(Member member) {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -28,7 +31,7 @@ record JsonClient(Member member) {
         return Base64.getEncoder().encodeToString(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Makes a call that must succeed; its JSON is written with single quotes. */
+    /** Sends a request that must succeed. The JSON template uses single quotes. */
     Map<?, ?> call(String path, String json, Object... values) {
         var request =
                 HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path))
@@ -45,7 +48,7 @@ record JsonClient(Member member) {
         }
     }
 
-    /** Answers with the revision. */
+    /** Puts a key and returns the revision. */
     long put(String key, String value) {
         return put(key, value, 0);
     }
@@ -61,7 +64,7 @@ record JsonClient(Member member) {
         return Long.parseLong((String) ((Map<?, ?>) response.get("header")).get("revision"));
     }
 
-    /** Puts keys whose names are a format with their number. */
+    /** Puts {@code count} keys, whose names are the format applied to their index. */
     void fill(String format, int count, int valueBytes) {
         String value = base64("v".repeat(valueBytes));
         for (int from = 0; from < count; from += TXN_OPS) {

@@ -28,7 +28,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The same calls as JSON, at our server and at a real etcd: equal answers, but for the times. */
+/**
+ * Sends the same JSON gateway requests to Quorate and etcd. The responses must be equal except for
+ * terms, TTLs and tokens.
+ */
 @Timeout(300)
 final class JsonDifferentialIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
@@ -36,11 +39,11 @@ final class JsonDifferentialIT {
     private static final List<String> HEADERS =
             List.of("content-type", "grpc-metadata-content-type", "access-control-allow-origin");
 
-    /** What no two servers have in common. */
+    /** Fields whose values differ between servers. */
     private static final Pattern VARIABLE_FIELDS =
             Pattern.compile("\"(raft_term|TTL|token)\":(\"[^\"]*\"|\\d+)");
 
-    /** Blanks that etcd's library for JSON puts in or not, by the build. */
+    /** Spaces that etcd's JSON library inserts or omits depending on the build. */
     private static final Pattern OPTIONAL_SPACE = Pattern.compile("(?<=[,:])[ \u00a0]");
 
     @RegisterExtension final Members members = Members.perTest();
@@ -73,7 +76,10 @@ final class JsonDifferentialIT {
         assertEquals(String.join("\n", expected), String.join("\n", actual));
     }
 
-    /** The calls of the file, and a comparison of each kind with each result. */
+    /**
+     * Returns the requests in {@code calls.txt}, plus a transaction for every combination of
+     * comparison target and result.
+     */
     private static List<String> calls() throws IOException {
         List<String> calls = new ArrayList<>();
         try (InputStream file = JsonDifferentialIT.class.getResourceAsStream("/json/calls.txt")) {
@@ -112,7 +118,7 @@ final class JsonDifferentialIT {
         try {
             response = client.send(request, BodyHandlers.ofInputStream());
         } catch (IOException e) {
-            throw new IOException("no answer to " + call + member.diagnostics(), e);
+            throw new IOException("no response to " + call + member.diagnostics(), e);
         }
         String body;
         try (BufferedReader lines =

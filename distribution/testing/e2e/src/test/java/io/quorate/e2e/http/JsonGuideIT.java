@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The examples of docs/reference/json-api.md, typed in as they stand there, but for the port. */
+/** Runs the examples of docs/reference/json-api.md verbatim, except for the port. */
 @Timeout(120)
 final class JsonGuideIT {
     private static final Path GUIDE = Path.of("../../../docs/reference/json-api.md");
@@ -56,7 +56,7 @@ final class JsonGuideIT {
     }
 
     private static String normalize(String response) {
-        // etcd's blanks differ from build to build.
+        // The spacing in etcd's JSON differs between builds.
         return VARIABLE_FIELDS
                 .matcher(response.replace(", \"", ",\""))
                 .replaceAll("\"$1\":*")

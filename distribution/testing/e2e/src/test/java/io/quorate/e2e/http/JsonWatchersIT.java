@@ -34,10 +34,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Many clients that speak JSON: some read all, some read nothing, some vanish. */
+/**
+ * Tests the JSON gateway with many clients, including ones that stop reading or disconnect
+ * abruptly.
+ */
 @Timeout(300)
 final class JsonWatchersIT {
-    /** {@code -Djson.seconds=60}: with a minute or more the time that puts take is judged too. */
+    /** With {@code -Djson.seconds=60} or more, put latency is also asserted. */
     private static final int SECONDS = Integer.getInteger("json.seconds", 4);
 
     private static final int LONG_SECONDS = 60;
@@ -53,13 +56,13 @@ final class JsonWatchersIT {
     private static final Pattern VALUE = Pattern.compile("\"value\":\"([^\"]*)\"");
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
 
-    /** All keys below {@code w/}. */
+    /** A watch on all keys under {@code w/}. */
     private static final String WATCH =
             "{\"create_request\":{\"key\":\"dy8=\",\"range_end\":\"dzA=\"}}";
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** A watch that must be told of each number, one after the other. */
+    /** A watch that must receive consecutive numbers. */
     private static final class SequenceSubscriber implements Flow.Subscriber<String> {
         private final int expectedCount;
         private final CompletableFuture<Void> created = new CompletableFuture<>();
@@ -95,11 +98,14 @@ final class JsonWatchersIT {
 
         @Override
         public void onComplete() {
-            onError(new AssertionError("the watch has ended before number " + next));
+            onError(new AssertionError("the watch ended before number " + next));
         }
     }
 
-    /** Half of the watches have a connection each, the others share one of HTTP/2. */
+    /**
+     * Half of the watches have their own HTTP/1.1 connection, and the rest share one HTTP/2
+     * connection.
+     */
     @Test
     @Tag("GW-16")
     void manyAuthenticatedHttpsWatchesMissNoEvents() throws Exception {
@@ -133,7 +139,8 @@ final class JsonWatchersIT {
                             subscriber.onError(failure);
                             return null;
                         });
-                // One by one: so many handshakes at once may take longer than a server waits.
+                // One at a time, because many concurrent TLS handshakes could exceed the server's
+                // timeout.
                 await(subscriber.created);
             }
             long before = member.residentBytes();
@@ -141,15 +148,14 @@ final class JsonWatchersIT {
             for (SequenceSubscriber subscriber : subscribers) await(subscriber.completed);
             long growth = member.residentBytes() - before;
             System.out.printf(
-                    "%d puts beside %d watches by HTTPS: median %d ms, longest %d ms, %d MiB"
-                            + " more%n",
+                    "%d puts with %d HTTPS watches: median %d ms, max %d ms, RSS growth %d MiB%n",
                     puts, WATCHERS, millis.get(millis.size() / 2), millis.getLast(), growth >> 20);
             assertTrue(growth < MAX_RSS_GROWTH_BYTES, member::diagnostics);
             if (SECONDS >= LONG_SECONDS) {
                 assertTrue(millis.getLast() <= MAX_PUT_MILLIS, millis.getLast() + " ms");
             }
         } finally {
-            // To close them would wait for the watches.
+            // close() would wait for the watches to end.
             http1.shutdownNow();
             http2.shutdownNow();
         }
@@ -180,7 +186,7 @@ final class JsonWatchersIT {
         return response.body();
     }
 
-    /** Switches auth on; root's token. */
+    /** Enables auth and returns root's token. */
     private static String enableAuth(HttpClient client, Member member) throws Exception {
         String root = "{\"name\":\"root\",\"password\":\"pw\"}";
         call(client, member, "/v3/auth/user/add", root, "");
@@ -193,8 +199,8 @@ final class JsonWatchersIT {
     }
 
     /**
-     * Puts the numbers at a steady pace; how many milliseconds each took since it was due, sorted.
-     * The first quarter, in which the server compiles, is left out.
+     * Puts numbers at a fixed rate and returns the sorted latencies in milliseconds, measured from
+     * the scheduled time. The first quarter is JIT warm-up and is omitted.
      */
     private static List<Long> put(HttpClient client, Member member, String token, int puts)
             throws Exception {
@@ -227,9 +233,9 @@ final class JsonWatchersIT {
     }
 
     /**
-     * Clients that never read: half of them watch a key of 300 kB that changes, half ask for it
-     * again and again. What they are owed stays bounded, others are served, and when they go
-     * without a word nothing is left of them.
+     * Half of the clients watch a changing 300 kB value and half request it repeatedly, but none
+     * reads. Memory must stay bounded, other clients must be served, and a connection reset must
+     * release their watches.
      */
     @Test
     @Tag("GW-07")
@@ -258,9 +264,9 @@ final class JsonWatchersIT {
             long growth = member.residentBytes() - before;
             assertTrue(
                     growth < MAX_RSS_GROWTH_BYTES,
-                    () -> (growth >> 20) + " MiB more" + member.diagnostics());
+                    () -> "RSS grew by " + (growth >> 20) + " MiB" + member.diagnostics());
             for (Socket socket : stalled) {
-                // Without a word: the server gets a reset, as from a machine that is switched off.
+                // Close with a TCP reset, as after a host failure.
                 socket.setSoLinger(true, 0);
                 socket.close();
             }

@@ -35,9 +35,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Dashboards and alerts are written for etcd's metrics: ours are the same families, and valid. */
+/**
+ * Dashboards and alerts are written for etcd's metrics, so Quorate must export the same families in
+ * a valid format.
+ */
 final class MetricsIT {
-    /** Metrics of Go's process and runtime; what a JVM has instead starts with {@code jvm_}. */
+    /**
+     * Metrics of etcd that a Quorate member does not export. In addition, {@code jvm_} metrics
+     * replace the {@code go_} metrics.
+     */
     private static final Set<String> ETCD_ONLY =
             Set.of(
                     "etcd_grpc_proxy_cache_hits_total",
@@ -48,7 +54,7 @@ final class MetricsIT {
                     "promhttp_metric_handler_requests_in_flight",
                     "promhttp_metric_handler_requests_total");
 
-    /** What the alerts and the dashboard of etcd's own monitoring mixin read of a member. */
+    /** The metrics that the alerts and dashboard of etcd's monitoring mixin use. */
     private static final List<String> MIXIN_METRICS =
             List.of(
                     "etcd_server_has_leader",
@@ -116,8 +122,8 @@ final class MetricsIT {
     }
 
     /**
-     * Prometheus' own judge finds nothing on our pages that it does not find on etcd's, whose names
-     * break some of its rules.
+     * promtool must report no problem that it does not also report for etcd, some of whose metric
+     * names violate its rules.
      */
     @Test
     @Tag("HT-13")
@@ -145,18 +151,18 @@ final class MetricsIT {
         }
     }
 
-    /** What promtool says of a page that it can read, a line for each complaint. */
+    /** Returns promtool's lint output, one line per problem. */
     private static String lint(Path promtool, String metrics) {
         Exec.Result check =
                 Exec.run(List.of(promtool.toString(), "check", "metrics"), Map.of(), metrics);
         boolean silent = check.stderr().isEmpty();
-        // 3: it was read, and there is something to complain of; 1: it could not be read.
+        // Exit code 3 means lint problems; 1 would mean a parse error.
         assertEquals(silent ? 0 : 3, check.exitCode(), check.stderr());
         assertEquals("", check.stdout());
         return check.stderr();
     }
 
-    /** The page after all that makes rows has happened once. */
+    /** Triggers every operation that creates a series, then scrapes the metrics. */
     private String scrapeAfterWorkload(Member member) throws IOException, InterruptedException {
         Path file = members.newDirectory("files").resolve("snapshot.db");
         for (String line :
@@ -200,7 +206,7 @@ final class MetricsIT {
         }
     }
 
-    /** As kubeadm sets a member up, and as the API server asks for the size of its data. */
+    /** Uses the probes that kubeadm configures, and the database size that the API server reads. */
     @Test
     @Tag("ME-47")
     @Tag("HT-22")
@@ -216,7 +222,7 @@ final class MetricsIT {
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", get(metricsAddress, "/health"));
         assertEquals("404 page not found\n", get(metricsAddress, "/version"));
         try (EtcdClient client = new EtcdClient(member)) {
-            // The state may grow between the two.
+            // Polls, because the database may grow between the two reads.
             Cluster.await(
                     () -> size(client) == sizeFromMetrics(metricsAddress), member::diagnostics);
             assertTrue(size(client) > 0);
@@ -241,7 +247,7 @@ final class MetricsIT {
         }
     }
 
-    /** The reader of the page finds what is wrong with it. */
+    /** Validates the strict parser itself. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -12,11 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A page in Prometheus' text format 0.0.4, read as strictly as the format is written down: each
- * family has its help and its type before its samples and stands in one piece, no sample comes
- * twice, and the buckets of a histogram add up; {@code promtool check metrics} lets pages pass that
- * break these rules, and judges names and units instead. Samples of summaries, which only Go's
- * runtime has, are not looked at. What breaks a rule is an {@link AssertionError} with the line.
+ * A strict parser for the Prometheus text format 0.0.4. Each family must be contiguous and start
+ * with its HELP and TYPE lines, samples must be unique, and histogram buckets must be consistent.
+ * {@code promtool check metrics} does not enforce these rules; it lints names and units. Sample
+ * names of summaries, which only the Go runtime exports, are not checked. A violation throws an
+ * {@link AssertionError} with the offending line.
  */
 final class PrometheusText {
     private static final Pattern SAMPLE =
@@ -29,8 +29,10 @@ final class PrometheusText {
     private final Map<String, Family> families = new TreeMap<>();
 
     /**
-     * @param labels names of the labels of its samples, without a bucket's {@code le}
-     * @param bounds of its buckets, as text, in the order of the page
+     * A metric family.
+     *
+     * @param labels the label names of its samples, excluding {@code le}
+     * @param bounds the bucket bounds as text, in order of appearance
      */
     record Family(String name, String help, String type, Set<String> labels, List<String> bounds) {}
 
@@ -42,7 +44,7 @@ final class PrometheusText {
 
     static PrometheusText parse(String text) {
         PrometheusText parsed = new PrometheusText();
-        check(text.endsWith("\n"), "the last line has no end");
+        check(text.endsWith("\n"), "the last line has no line terminator");
         Family family = null;
         String help = null;
         Set<String> seen = new HashSet<>();
@@ -50,12 +52,14 @@ final class PrometheusText {
         for (String line : text.lines().toList()) {
             if (line.startsWith("# HELP ")) {
                 String[] parts = line.substring(7).split(" ", 2);
-                check(parts.length == 2 && !parts[1].isBlank(), "no help: " + line);
+                check(parts.length == 2 && !parts[1].isBlank(), "empty HELP: " + line);
                 help = parts[0] + " " + parts[1];
                 family = null;
             } else if (line.startsWith("# TYPE ")) {
                 String[] parts = line.substring(7).split(" ");
-                check(help != null && help.startsWith(parts[0] + " "), "no help before: " + line);
+                check(
+                        help != null && help.startsWith(parts[0] + " "),
+                        "TYPE without a preceding HELP: " + line);
                 check(TYPES.contains(parts[1]), "unknown type: " + line);
                 family =
                         new Family(
@@ -64,9 +68,9 @@ final class PrometheusText {
                                 parts[1],
                                 new TreeSet<>(),
                                 new ArrayList<>());
-                check(parsed.families.put(parts[0], family) == null, "a second time: " + line);
+                check(parsed.families.put(parts[0], family) == null, "duplicate family: " + line);
             } else {
-                check(family != null, "a sample without a type: " + line);
+                check(family != null, "sample without a TYPE: " + line);
                 sample(family, line, seen, histograms);
             }
         }
@@ -80,30 +84,34 @@ final class PrometheusText {
         check(sample.matches(), "not a sample: " + line);
         String name = sample.group(1);
         Map<String, String> labels = labels(sample.group(2), line);
-        check(seen.add(name + labels), "a second time: " + line);
+        check(seen.add(name + labels), "duplicate sample: " + line);
         double value =
                 switch (sample.group(3)) {
                     case "+Inf" -> Double.POSITIVE_INFINITY;
                     case "-Inf" -> Double.NEGATIVE_INFINITY;
                     default -> Double.parseDouble(sample.group(3));
                 };
-        if (!family.type.equals("gauge")) check(value >= 0, "below zero: " + line);
+        if (!family.type.equals("gauge")) check(value >= 0, "negative value: " + line);
         if (family.type.equals("histogram")) {
             String bound = labels.remove("le");
             Histogram histogram =
                     histograms.computeIfAbsent(family.name + labels, key -> new Histogram());
             switch (name.substring(family.name.length())) {
                 case "_bucket" -> {
-                    check(bound != null, "a bucket without a bound: " + line);
+                    check(bound != null, "bucket without an le label: " + line);
                     histogram.add(bound, value, line);
                     if (!family.bounds.contains(bound)) family.bounds.add(bound);
                 }
                 case "_sum" -> histogram.hasSum = true;
                 case "_count" -> histogram.count = value;
-                default -> throw new AssertionError("not of " + family.name + ": " + line);
+                default ->
+                        throw new AssertionError(
+                                "sample does not belong to " + family.name + ": " + line);
             }
         } else if (!family.type.equals("summary")) {
-            check(name.equals(family.name), "not of " + family.name + ": " + line);
+            check(
+                    name.equals(family.name),
+                    "sample does not belong to " + family.name + ": " + line);
         }
         family.labels.addAll(labels.keySet());
     }
@@ -115,7 +123,7 @@ final class PrometheusText {
         int end = 0;
         while (end < text.length()) {
             check(label.find() && label.start() == end, "bad labels: " + line);
-            check(labels.put(label.group(1), label.group(2)) == null, "a label twice: " + line);
+            check(labels.put(label.group(1), label.group(2)) == null, "duplicate label: " + line);
             end = label.end();
         }
         return labels;
@@ -125,7 +133,7 @@ final class PrometheusText {
         if (!condition) throw new AssertionError(message);
     }
 
-    /** The buckets of one series, each with all smaller values. */
+    /** The cumulative buckets of one series. */
     private static final class Histogram {
         private double bound = Double.NEGATIVE_INFINITY;
         private double lastValue;
@@ -143,7 +151,7 @@ final class PrometheusText {
         void check(String series) {
             PrometheusText.check(
                     bound == Double.POSITIVE_INFINITY && hasSum && count == lastValue,
-                    "buckets, sum and count do not fit: " + series);
+                    "buckets, sum and count are inconsistent: " + series);
         }
     }
 }

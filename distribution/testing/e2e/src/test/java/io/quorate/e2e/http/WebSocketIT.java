@@ -25,13 +25,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Calls as browsers make them, at our server and at a real etcd: equal messages. */
+/** Sends WebSocket requests as a browser does to Quorate and etcd, and compares the messages. */
 @Timeout(120)
 final class WebSocketIT {
     private static final int TIMEOUT_SECONDS = 60;
     private static final String CREATE = "{\"create_request\":{\"key\":\"Zm9v\"}}";
 
-    /** What no two servers have in common, and the blanks of etcd's JSON. */
+    /** Fields that differ between servers, and the optional spaces in etcd's JSON. */
     private static final Pattern VARIABLE_TEXT =
             Pattern.compile("(?<=\"(cluster_id|member_id|raft_term)\":)\"\\d+\"|(?<=[,:]) ");
 
@@ -89,7 +89,7 @@ final class WebSocketIT {
             seen.add(messages.next());
             post(member, "kv/put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}", token);
             seen.add(messages.next());
-            // A message may come in parts, and a second request on the same socket.
+            // A message may be fragmented, and one socket may carry several requests.
             socket.sendText("{\"create_request\":", false).join();
             socket.sendText("{\"key\":\"YmFy\"}}", true).join();
             seen.add(messages.next());

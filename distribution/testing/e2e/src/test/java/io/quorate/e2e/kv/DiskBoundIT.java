@@ -37,8 +37,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Overwrites the same keys for ever, with a compaction now and then as a client should: the data
- * directory must stop growing, whatever is written in total.
+ * Overwrites the same keys continuously with periodic compaction. The data directory must stop
+ * growing, regardless of the total amount written.
  *
  * <p>{@code -Dputs=N} makes the run longer; the bound stays the same.
  */
@@ -51,9 +51,9 @@ final class DiskBoundIT {
     private static final int SNAPSHOT_COUNT = 2000;
 
     /**
-     * Four log segments of 64 MiB (two in use at a change of segments, one made ahead, one or two
-     * released and kept for reuse) and as much again as one for the state. All that 72 000 puts
-     * write, once in the log and once in the state, is nearly twice as much.
+     * Four WAL segments of 64 MiB (two in use during a rollover, one preallocated, and released
+     * ones kept for reuse), plus about one segment's worth for the state store. The 72,000 puts
+     * write almost twice that to the log and the state store together.
      */
     private static final long MAX_BYTES = Long.getLong("bytes.max", 336L << 20);
 
@@ -97,14 +97,16 @@ final class DiskBoundIT {
         awaitWithinBound(member, () -> bytes + " bytes after the restart");
     }
 
-    /** What is left behind is removed beside the writes, and on a slow machine after them. */
+    /**
+     * Polls, because obsolete files are deleted in the background and may lag on a slow machine.
+     */
     private static void awaitWithinBound(Member member, Supplier<String> sizes) {
         Cluster.await(
                 () -> directorySize(member.dataDir()) <= MAX_BYTES,
                 () -> sizes.get() + member.diagnostics());
     }
 
-    /** One writer owns a key, so the last value acknowledged is the value of the key. */
+    /** Each key has one writer, so its last acknowledged value is its current value. */
     private static void overwrite(List<EtcdClient> clients, int puts, long seed, long[] written)
             throws Exception {
         AtomicInteger remaining = new AtomicInteger(puts);
@@ -189,14 +191,14 @@ final class DiskBoundIT {
         return ByteString.copyFromUtf8("key-%02d".formatted(number));
     }
 
-    /** Bytes that no compression makes smaller. */
+    /** Returns an incompressible value. */
     private static ByteString value(long seed, int key, long version) {
         byte[] bytes = new byte[VALUE_BYTES];
         new Random(seed * 31 + key * 1_000_003L + version).nextBytes(bytes);
         return ByteString.copyFrom(bytes);
     }
 
-    /** What the files hold; the server may remove some meanwhile. */
+    /** Returns the total size of the files, ignoring those that the server deletes concurrently. */
     private static long directorySize(Path directory) {
         try (Stream<Path> paths = Files.list(directory)) {
             long bytes = 0;

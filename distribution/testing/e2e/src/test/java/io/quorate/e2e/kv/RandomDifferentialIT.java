@@ -33,11 +33,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends the same random calls to our server and to a real etcd and compares all answers field by
- * field, with what {@link CanonicalResponse} takes out.
+ * Sends the same random requests to Quorate and etcd, and compares every response field by field
+ * after normalization by {@link CanonicalResponse}.
  *
- * <p>{@code -Dseed=N} replays a run, {@code -Doperations=N} sets its length, {@code
- * -Dreference=FILE} compares with another server.
+ * <p>{@code -Dseed=N} replays a run, {@code -Doperations=N} sets its length, and {@code
+ * -Dreference=FILE} selects another reference server.
  */
 final class RandomDifferentialIT {
     private static final int OPERATIONS = Integer.getInteger("operations", 4_000);
@@ -50,7 +50,10 @@ final class RandomDifferentialIT {
 
     private final Deque<String> recent = new ArrayDeque<>();
 
-    /** How many answers of each kind there were: a run that met refusals only shows it here. */
+    /**
+     * Response counts by request type and status, which reveal a run that consisted mostly of
+     * errors.
+     */
     private final Map<String, Integer> outcomeCounts = new TreeMap<>();
 
     private long seed;
@@ -131,7 +134,7 @@ final class RandomDifferentialIT {
         compare(false);
     }
 
-    /** Also leases, and what a watcher of the whole key space is told. */
+    /** Also uses leases, and compares the events of a watch on the whole key space. */
     @Test
     @Tag("SE-08")
     void randomRequestsWithLeasesProduceSameEventsAsEtcd() throws Exception {
@@ -166,7 +169,7 @@ final class RandomDifferentialIT {
         for (int i = 0; i < OPERATIONS; i++) {
             ApiOperation next = generator.next();
             batch.add(next);
-            // Reads change nothing, so many go at once; a write goes alone, after them.
+            // Reads are sent concurrently; a write is sent alone, after the pending reads.
             if (next.isReadOnly() && batch.size() < MAX_CONCURRENT_READS) continue;
             if (!next.isReadOnly()) {
                 run(quorate, etcd, generator, batch.subList(0, batch.size() - 1));
@@ -185,10 +188,10 @@ final class RandomDifferentialIT {
             run(quorate, etcd, generator, List.of(new ApiOperation.Put(last)));
             assertSameEvents(quorateWatcher.events(), etcdWatcher.events());
         }
-        System.out.println("answers: " + outcomeCounts);
+        System.out.println("responses: " + outcomeCounts);
     }
 
-    /** Sends all operations at once and compares the answers. */
+    /** Sends the operations concurrently and compares the responses. */
     private void run(
             EtcdClient quorate,
             EtcdClient etcd,
@@ -203,9 +206,9 @@ final class RandomDifferentialIT {
         for (int i = 0; i < operations.size(); i++) {
             ApiOperation operation = operations.get(i);
             CanonicalResponse expected =
-                    CanonicalResponse.await(fromEtcd.get(i), "the real server", operation);
+                    CanonicalResponse.await(fromEtcd.get(i), "etcd", operation);
             CanonicalResponse actual =
-                    CanonicalResponse.await(fromQuorate.get(i), "our server", operation);
+                    CanonicalResponse.await(fromQuorate.get(i), "Quorate", operation);
             remember(operation, expected);
             if (!actual.equals(expected)) failOnMismatch(expected, actual);
             generator.observe(operation, expected);
@@ -213,7 +216,7 @@ final class RandomDifferentialIT {
         }
     }
 
-    /** The whole key space, now and at earlier revisions, and the hash over it. */
+    /** Compares the whole key space and its hash, at the current and at earlier revisions. */
     private void checkpoint(EtcdClient quorate, EtcdClient etcd, OperationGenerator generator) {
         List<ApiOperation> reads = new ArrayList<>();
         for (int i = 0; i < CHECKPOINT_READS; i++) {
@@ -249,7 +252,7 @@ final class RandomDifferentialIT {
 
     private void failOnMismatch(CanonicalResponse expected, CanonicalResponse actual) {
         fail(
-                "the last of these calls was answered otherwise; replay with -Dseed=%d%n%s%nexpected: %s%nactual:   %s"
+                "the response to the last of these requests differs; replay with -Dseed=%d%n%s%nexpected: %s%nactual:   %s"
                         .formatted(
                                 seed,
                                 String.join(System.lineSeparator(), recent),
@@ -273,9 +276,9 @@ final class RandomDifferentialIT {
         }
     }
 
-    /** Watches the whole key space from the first revision on. */
+    /** Watches the whole key space from revision 1. */
     private static final class Watcher implements StreamObserver<WatchResponse> {
-        /** The key whose event is the last to wait for; no other call names it. */
+        /** The key whose event ends the watch. No generated request uses it. */
         static final ByteString LAST = ByteString.copyFromUtf8("the last key");
 
         private final List<String> events = new ArrayList<>();

@@ -15,10 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The same random calls to members that keep their data in different ways: the same answers, and at
- * every checkpoint the same HashKV, now and at earlier revisions.
+ * Sends the same random requests to members with different storage plugins. Responses must be
+ * equal, and so must HashKV at every checkpoint, for the current and earlier revisions.
  *
- * <p>{@code -Dseed=N} replays a run, {@code -Dpair.operations=N} sets its length.
+ * <p>{@code -Dseed=N} replays a run, and {@code -Dpair.operations=N} sets its length.
  */
 public final class StorageComparison {
     private static final int OPERATIONS = Integer.getInteger("pair.operations", 400);
@@ -33,15 +33,15 @@ public final class StorageComparison {
         System.out.println("storage pairs: -Dseed=" + seed + " -Dpair.operations=" + OPERATIONS);
     }
 
-    /** A call and its answer. */
+    /** A request and its response. */
     private record Exchange(
             ApiOperation operation, CanonicalResponse response, boolean isCheckpoint) {}
 
     /**
-     * Calls a member that was just started for the first time, and compares its answers with those
-     * of the first that was called.
+     * Runs the requests against a new member and compares its responses with those of the first
+     * member tested.
      *
-     * @param persistent whether it is killed and started again at each checkpoint
+     * @param persistent whether to kill and restart the member at each checkpoint
      */
     public void compare(String name, Member member, boolean persistent) {
         List<Exchange> actual = run(member, persistent);
@@ -101,7 +101,7 @@ public final class StorageComparison {
         for (int i = 0; i < expected.size(); i++) {
             if (expected.get(i).equals(actual.get(i))) continue;
             fail(
-                    "call %d differs; replay with -Dseed=%d%n%s%n%s: %s%n%s: %s"
+                    "response %d differs; replay with -Dseed=%d%n%s%n%s: %s%n%s: %s"
                             .formatted(
                                     i,
                                     seed,

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.util.List;
 
 /**
- * A member on each pair of storage plugins for log and state gets the same random calls. Whatever
- * keeps its data, it gives the same answers and hashes. Pairs that survive a kill are killed and
- * restarted at each checkpoint; their state is made durable every hundred entries meanwhile.
+ * Sends the same random requests to a member on every combination of log and state plugins;
+ * responses and hashes must be equal. Persistent combinations are killed and restarted at each
+ * checkpoint, and their state is synced every 100 entries in between.
  */
 class StoragePairsIT {
     private static final List<String> PLUGINS = List.of("memory", "file", "xodus");

@@ -37,17 +37,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Members of a real etcd are replaced by ours, under load, and ours by etcd's again. The README
- * names the properties for other releases of etcd and for longer runs.
+ * Replaces the members of an etcd cluster with Quorate members under load, and then replaces those
+ * with etcd again. The module README lists the properties for other etcd releases and longer runs.
  */
 final class LiveMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
     private static final boolean TLS = !Boolean.getBoolean("migration.plain");
 
-    /** Whether all three members are replaced, or one. */
+    /** Whether to replace all three members rather than one. */
     private static final boolean REPLACE_ALL = Boolean.getBoolean("migration.all");
 
-    /** Whether changes of members wait until all have been connected for five seconds. */
+    /**
+     * Whether membership changes must wait until all members have been connected for five seconds.
+     */
     private static final boolean STRICT = Boolean.getBoolean("migration.strict");
 
     @RegisterExtension final Members processes = Members.perTest();
@@ -83,7 +85,7 @@ final class LiveMigrationIT {
         writePastLogRetention();
         enableAuth();
         load = new MigrationLoad(cluster.members());
-        verifyCluster("three of etcd");
+        verifyCluster("three etcd members");
 
         if (REPLACE_ALL) {
             replaceAllWith(Binaries.quorate());
@@ -96,7 +98,10 @@ final class LiveMigrationIT {
         load.stopAndVerify();
     }
 
-    /** The first new member stays a follower, so that it forwards a promotion to the other kind. */
+    /**
+     * The first new member stays a follower, so that it forwards a promotion to the other
+     * implementation.
+     */
     private void replaceAllWith(Path program) {
         List<Member> old = cluster.members();
         replace(old.get(0), program, newMember -> cluster.transferLeadership(old.get(2)));
@@ -113,10 +118,10 @@ final class LiveMigrationIT {
         load.useMembers(cluster.members().stream().filter(member -> member != leaving).toList());
         whenPromoted.accept(newMember);
         cluster.remove(leaving);
-        verifyCluster(newMember.name() + " for " + leaving.name());
+        verifyCluster(newMember.name() + " replaces " + leaving.name());
     }
 
-    /** Every member serves leases, and all have the same history before it is compacted. */
+    /** Verifies that every member serves leases and that all have the same hash, then compacts. */
     private void verifyCluster(String step) {
         load.awaitProgress(PUTS_PER_STEP);
         long revision = load.watchedRevision();
@@ -137,7 +142,7 @@ final class LiveMigrationIT {
                 List.of(),
                 retry(() -> client.maintenance().alarm(AlarmRequest.getDefaultInstance()))
                         .getAlarmsList());
-        // A linearizable read lets each member apply the compaction before the next hash.
+        // A linearizable read makes each member apply the compaction before the next hash.
         for (Member member : cluster.members()) {
             retry(() -> cluster.client(member).kv().get("any"));
         }
@@ -145,7 +150,10 @@ final class LiveMigrationIT {
                 "%-20s led by %-9s %s%n", step, cluster.leader().name(), load.latencies());
     }
 
-    /** The leader gets hashes from members of both kinds, and lets a lease run out for all. */
+    /**
+     * Makes the member the leader, and verifies that it expires a lease and runs the corruption
+     * check against both implementations.
+     */
     private void verifyAsLeader(Member newMember) {
         cluster.transferLeadership(newMember);
         String allPeersChecked = "\"number-of-peers-checked\":" + (cluster.members().size() - 1);
@@ -159,7 +167,7 @@ final class LiveMigrationIT {
                                         .setLease(client.leases().grant(1).getID())
                                         .build()));
         Cluster.await(
-                () -> retry(() -> client.kv().get(key)).isEmpty(), () -> ": the lease runs out");
+                () -> retry(() -> client.kv().get(key)).isEmpty(), () -> ": the lease expires");
         Cluster.await(
                 () -> cluster.leader().log().contains(allPeersChecked),
                 () -> ": " + allPeersChecked);
@@ -171,12 +179,15 @@ final class LiveMigrationIT {
                         ClientConfig.of(member.endpoint())
                                 .withCredentials(MigrationLoad.USER, MixedCluster.PASSWORD))) {
             retryUntilDoneOr(
-                    () -> fail("a put without the right: " + user.kv().put("other", "")),
+                    () -> fail("an unauthorized put succeeded: " + user.kv().put("other", "")),
                     "permission denied");
         }
     }
 
-    /** Writes more entries than the members keep; etcd 3.5 always keeps 5000. */
+    /**
+     * Writes more entries than the members retain, so that new members need a snapshot. etcd 3.5
+     * always retains 5000.
+     */
     private void writePastLogRetention() {
         Client client = cluster.client(cluster.leader());
         try (var writers = Executors.newFixedThreadPool(32)) {
@@ -213,7 +224,7 @@ final class LiveMigrationIT {
         assertEquals(0, result.exitCode(), result::stderr);
     }
 
-    /** Repeats a call until it succeeds or is refused with these words. */
+    /** Retries a request until it succeeds or fails with the given error. */
     private static void retryUntilDoneOr(Runnable call, String acceptedError) {
         retry(() -> {
             try {

@@ -35,9 +35,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * An application that goes on while its cluster is moved: it writes and reads back, watches, keeps
- * a lease and takes turns at a lock. Its calls go round the members. All keys of the cluster lie
- * under {@link #PREFIX}, so the watch must see every revision.
+ * An application that runs during a migration: it writes and reads back, watches, keeps a lease
+ * alive and contends for a lock, balanced over all members. All keys in the cluster are under
+ * {@link #PREFIX}, so the watch must see every revision.
  */
 final class MigrationLoad implements AutoCloseable {
     static final String USER = "app";
@@ -87,24 +87,24 @@ final class MigrationLoad implements AutoCloseable {
         client.setEndpoints(members.stream().map(Member::endpoint).toList());
     }
 
-    /** The lease that is kept alive, with one key. */
+    /** Returns the lease that is kept alive, which has one key. */
     long lease() {
         return lease.id();
     }
 
-    /** The revision up to which history may be compacted. */
+    /** Returns the last watched revision, up to which history may be compacted. */
     long watchedRevision() {
         return watchedRevision;
     }
 
-    /** Waits until so many more puts were watched, and the lock has changed hands. */
+    /** Waits until this many more puts have been watched and the lock has been acquired again. */
     void awaitProgress(int puts) {
         long target = watched.size() + puts;
         long acquisitionsBefore = lockAcquisitions.get();
         await(() -> watched.size() >= target && lockAcquisitions.get() > acquisitionsBefore);
     }
 
-    /** How long the puts since the last call took; those that failed are among them. */
+    /** Summarizes the latencies of the puts since the last call, including failed ones. */
     String latencies() {
         List<Long> nanos = new ArrayList<>();
         putNanos.drainTo(nanos);
@@ -119,7 +119,7 @@ final class MigrationLoad implements AutoCloseable {
                         nanos.getLast() / 1e6);
     }
 
-    /** Ends the load; each put that was acknowledged must be stored, and must have been watched. */
+    /** Stops the load, and asserts that every acknowledged put is stored and was watched. */
     void stopAndVerify() {
         stopped = true;
         await(() -> workers.stream().noneMatch(Thread::isAlive));
@@ -137,7 +137,7 @@ final class MigrationLoad implements AutoCloseable {
         });
         assertFalse(lease.completion().isDone(), () -> "the lease was lost: " + lease.completion());
         System.out.printf(
-                "%d puts acknowledged, %d turns at the lock, watched up to revision %d%n",
+                "%d puts acknowledged, %d lock acquisitions, watched up to revision %d%n",
                 acknowledged.size(), lockAcquisitions.get(), watchedRevision);
     }
 
@@ -156,14 +156,12 @@ final class MigrationLoad implements AutoCloseable {
         assertTrue(retry(() -> client.kv().get(key)).isPresent(), "a stale read of " + key);
     }
 
-    /**
-     * Each turn has a lease of its own, so that a call which is carried out late harms no other.
-     */
+    /** Each acquisition uses a new lease, so that a delayed request cannot affect a later one. */
     private void writeUnderLock() {
         long id = retry(() -> client.leases().grant(600)).getID();
         try {
             client.locks().lock(Keys.of(PREFIX + "lock"), id);
-            assertFalse(locked.getAndSet(true), "two hold the lock");
+            assertFalse(locked.getAndSet(true), "two clients hold the lock");
             write();
             locked.set(false);
             lockAcquisitions.incrementAndGet();
@@ -192,7 +190,7 @@ final class MigrationLoad implements AutoCloseable {
     private void await(BooleanSupplier condition) {
         Cluster.await(
                 () -> !failures.isEmpty() || condition.getAsBoolean(),
-                () -> ": the load stands still");
+                () -> ": the load makes no progress");
         if (!failures.isEmpty()) throw new AssertionError(failures.peek());
     }
 

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A cluster whose members are processes of etcd and of this server, and the steps by which an
- * operator changes it. Each step is tried until it is done. Used by one thread.
+ * A cluster of etcd and Quorate processes, with the membership operations that an operator
+ * performs. Each operation is retried until it succeeds. Not thread-safe.
  */
 final class MixedCluster implements AutoCloseable {
     static final String PASSWORD = "secret";
@@ -37,7 +37,9 @@ final class MixedCluster implements AutoCloseable {
     private int created;
 
     /**
-     * @param flags for the members that run a given program
+     * Creates an empty cluster.
+     *
+     * @param flags returns the flags for members that run a given binary
      */
     MixedCluster(Members processes, String peerScheme, Function<Path, List<String>> flags) {
         this.processes = processes;
@@ -45,7 +47,7 @@ final class MixedCluster implements AutoCloseable {
         this.flags = flags;
     }
 
-    /** Founds the cluster with a member for each program. */
+    /** Bootstraps the cluster with one member per binary. */
     void bootstrap(Path... programs) {
         List<Member> initialMembers = Stream.of(programs).map(this::create).toList();
         for (Member member : initialMembers) member.addFlags(initialCluster()).launch();
@@ -66,7 +68,8 @@ final class MixedCluster implements AutoCloseable {
             }
             return member;
         });
-        // The new member asks any of them, and ends if that one has not heard of it.
+        // The new member may contact any existing member, and exits if that one does not know it
+        // yet.
         for (Member other : others) {
             ids.put(
                     member,
@@ -76,11 +79,12 @@ final class MixedCluster implements AutoCloseable {
         return member;
     }
 
-    /** Makes a learner a voter, by way of the member that is asked. */
+    /** Promotes a learner through the given member. */
     void promote(Member learner, Member via) {
         retry(() -> {
             if (findInMemberList(client(via), learner).orElseThrow().getIsLearner()) {
-                // The leader judges the token, and knows none from before its snapshot.
+                // The leader validates the token, and does not know tokens issued before its
+                // snapshot.
                 try (Client reauthenticated = Client.connect(client(via).config())) {
                     reauthenticated.cluster().promote(ids.get(learner));
                 }
@@ -91,12 +95,12 @@ final class MixedCluster implements AutoCloseable {
                 () -> !status(learner).getIsLearner(), () -> ": promotion of " + learner.name());
     }
 
-    /** Hands the lead to a member. */
+    /** Transfers leadership to a member. */
     void transferLeadership(Member transferee) {
         retry(() -> client(leader()).maintenance().moveLeader(ids.get(transferee)));
     }
 
-    /** Removes a member, which must then end by itself. */
+    /** Removes a member and waits for it to exit. */
     void remove(Member member) {
         clients.remove(member).close();
         Client client = client(members().getFirst());
@@ -117,17 +121,17 @@ final class MixedCluster implements AutoCloseable {
                         .orElseThrow(Status.UNAVAILABLE::asRuntimeException));
     }
 
-    /** The members, oldest first. */
+    /** Returns the members, oldest first. */
     List<Member> members() {
         return List.copyOf(clients.keySet());
     }
 
-    /** A client of this member alone, which is root while auth is on. */
+    /** Returns a client for this member only, which authenticates as root. */
     Client client(Member member) {
         return clients.get(member);
     }
 
-    /** Repeats a call that the cluster refuses or leaves unanswered; fails when that lasts. */
+    /** Retries a request that is rejected or times out, and fails if that persists. */
     static <T> T retry(Supplier<T> call) {
         var response = new AtomicReference<T>();
         var failure = new AtomicReference<StatusRuntimeException>();

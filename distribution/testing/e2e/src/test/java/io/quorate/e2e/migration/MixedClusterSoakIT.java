@@ -35,11 +35,11 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Members of etcd and of ours as one cluster under random requests. In each round one is killed,
- * paused or cut off while requests are under way; afterwards all must hold the same.
+ * Runs random requests against a cluster of etcd and Quorate members. Each round kills, pauses or
+ * partitions one member with requests in flight, after which all members must have the same state.
  *
- * <p>{@code -Dmixed.seconds=N} adds random rounds for so long, {@code -Dreal.etcd=FILE} takes
- * another release, {@code -Dseed=N} draws the same faults and requests again.
+ * <p>{@code -Dmixed.seconds=N} adds random rounds for that long, {@code -Dreal.etcd=FILE} selects
+ * another etcd release, and {@code -Dseed=N} repeats the faults and requests.
  */
 final class MixedClusterSoakIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
@@ -67,7 +67,7 @@ final class MixedClusterSoakIT {
 
     @Test
     void membersConvergeAfterEveryFault() {
-        System.out.println("MixedLifeTest: -Dseed=" + SEED);
+        System.out.println("mixed cluster soak: -Dseed=" + SEED);
         bootstrap();
         long start = System.nanoTime();
         Node etcdNode = cluster.nodes().get(0);
@@ -87,15 +87,18 @@ final class MixedClusterSoakIT {
         long succeeded = loads.values().stream().mapToLong(MixedLoad::succeeded).sum();
         long rejected = loads.values().stream().mapToLong(MixedLoad::rejected).sum();
         System.out.printf(
-                "MixedLifeTest: %d faults in %d s, %d requests done and %d refused%n",
+                "mixed cluster soak: %d faults in %d s, %d requests succeeded and %d rejected%n",
                 rounds,
                 TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start),
                 succeeded,
                 rejected);
-        assertTrue(succeeded > REQUESTS / 2, "nearly all requests were refused");
+        assertTrue(succeeded > REQUESTS / 2, "almost all requests were rejected");
     }
 
-    /** Two are of etcd with an even seed, two are ours with an odd one. */
+    /**
+     * Starts two etcd members and one Quorate member for an even seed, and the reverse for an odd
+     * one.
+     */
     private void bootstrap() {
         Path etcd = Binaries.etcd37();
         cluster =
@@ -117,7 +120,7 @@ final class MixedClusterSoakIT {
                 loads.values().stream().allMatch(load -> load.root.auth().status().getEnabled()));
     }
 
-    /** One round does it, unless the lead moves meanwhile. */
+    /** One round suffices unless leadership changes during it. */
     private void assertCatchesUpBySnapshot(Node victim, Node leader) {
         String from = Long.toHexString(id(leader));
         Pattern received = Pattern.compile("received (and saved )?database snapshot.*" + from);
@@ -159,7 +162,7 @@ final class MixedClusterSoakIT {
         assertConverged(fault + " of " + victim.name);
     }
 
-    /** Returns what ends the fault. */
+    /** Injects a fault and returns the action that heals it. */
     private Runnable inject(Fault fault, Node victim) {
         return switch (fault) {
             case KILL -> {
@@ -179,14 +182,16 @@ final class MixedClusterSoakIT {
 
     private void await(AtomicLong responses, int count) {
         long target = responses.get() + count;
-        // A slow machine may take as long as it likes, so long as answers come.
+        // There is no overall timeout, so a slow machine passes as long as responses keep arriving.
         while (responses.get() < target) {
             long before = responses.get();
             Cluster.await(() -> responses.get() > before, () -> ": no progress in round " + rounds);
         }
     }
 
-    /** A lease may end between two answers, so they are asked again. A true difference stays. */
+    /**
+     * Polls, because a lease may expire between two members' responses. A real divergence persists.
+     */
     private void assertConverged(String fault) {
         Map<String, String> states = new TreeMap<>();
         Cluster.await(
@@ -200,7 +205,7 @@ final class MixedClusterSoakIT {
     }
 
     private static String stateOf(MixedLoad load) {
-        // This goes through the log, so the member has caught up afterwards.
+        // AuthStatus goes through the Raft log, so the member is up to date afterwards.
         long authRevision = load.root.auth().status().getAuthRevision();
         HashKVResponse keys = load.root.maintenance().hashKv(0);
         return "hash %d of %d..%d, leases %s, auth %d %s %s, alarms %s, members %s%n"
@@ -229,7 +234,7 @@ final class MixedClusterSoakIT {
         eventually(() -> !loads.get(node).alarm(AlarmRequest.AlarmAction.ACTIVATE).isEmpty());
         Exec.Result alarmed = checkMigration(node);
         assertEquals(1, alarmed.exitCode(), alarmed::toString);
-        assertTrue(alarmed.stdout().contains("NOSPACE is raised"), alarmed::toString);
+        assertTrue(alarmed.stdout().contains("NOSPACE is active"), alarmed::toString);
     }
 
     private static Exec.Result checkMigration(Node node) {
@@ -248,7 +253,7 @@ final class MixedClusterSoakIT {
 
     private void transferLeadership(Node transferee) {
         long id = id(transferee);
-        // Only the leader takes the request.
+        // Only the leader accepts this request.
         eventually(() ->
                 loads.values().stream()
                         .anyMatch(load ->
@@ -270,8 +275,7 @@ final class MixedClusterSoakIT {
 
     private boolean test(BooleanSupplier condition) {
         for (Node node : cluster.nodes()) {
-            assertTrue(
-                    node.isAlive(), () -> node.name + " has ended" + node.process().diagnostics());
+            assertTrue(node.isAlive(), () -> node.name + " exited" + node.process().diagnostics());
         }
         try {
             return condition.getAsBoolean();

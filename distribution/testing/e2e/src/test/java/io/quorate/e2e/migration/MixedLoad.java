@@ -38,14 +38,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Random requests of all kinds that reach the log, at one member: as root, and as a user whose
- * rights change all the time. Many are refused, which all members must do alike. One thread at a
- * time.
+ * Sends random requests of every kind that reaches the Raft log to one member, as root and as a
+ * user whose permissions keep changing. Many are rejected, and all members must reject the same
+ * ones. Not thread-safe.
  */
 final class MixedLoad implements AutoCloseable {
     static final String ROOT = "root";
 
-    /** The name of the other user, of its role, and its password. */
+    /** The name, role and password of the non-root user. */
     static final String USER = "app";
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
@@ -68,7 +68,7 @@ final class MixedLoad implements AutoCloseable {
         operations = new OperationGenerator(random.nextLong(), true);
     }
 
-    /** Makes the two users, and turns auth on. */
+    /** Creates both users and enables auth. */
     static void enableAuth(Client client) {
         for (String name : List.of(ROOT, USER)) {
             ensure(
@@ -87,7 +87,7 @@ final class MixedLoad implements AutoCloseable {
         ensure(client, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
 
-    /** Asks until there is an answer. A refusal says that an unanswered attempt did it. */
+    /** Retries until there is a response. A rejection means that an earlier attempt was applied. */
     private static <Q> void ensure(Client client, MethodDescriptor<Q, ?> method, Q request) {
         Cluster.await(
                 () -> {
@@ -109,7 +109,7 @@ final class MixedLoad implements AutoCloseable {
         return rejected;
     }
 
-    /** Sends one request; false when the member gave no verdict. */
+    /** Sends one request, and returns false if its outcome is unknown. */
     boolean step() {
         try {
             if (random.nextInt(12) == 0) administer();
@@ -128,7 +128,8 @@ final class MixedLoad implements AutoCloseable {
                         .filter(operation -> !operation.isReadOnly())
                         .findFirst()
                         .orElseThrow();
-        // Transactions are root's and read the present: etcd before 3.7 wants reads that succeed.
+        // Transactions run as root and read the current revision, because etcd before 3.7 requires
+        // their reads to succeed.
         Message response =
                 switch (next) {
                     case ApiOperation.Put(var put) -> client.kv().put(put);
@@ -142,7 +143,7 @@ final class MixedLoad implements AutoCloseable {
                                             random.nextBoolean() ? 1 : grant.getTTL(),
                                             grant.getID());
                     case ApiOperation.Revoke(var revoke) -> client.leases().revoke(revoke.getID());
-                    default -> throw new AssertionError("a read: " + next);
+                    default -> throw new AssertionError("unexpected read operation: " + next);
                 };
         var header =
                 (ResponseHeader)
@@ -197,8 +198,8 @@ final class MixedLoad implements AutoCloseable {
     }
 
     /**
-     * The role stays small: docs/operations/migrate-from-etcd.md has what happens to one of 13
-     * permissions.
+     * Keeps the role small; docs/operations/migrate-from-etcd.md describes the problem with a role
+     * of 13 permissions.
      */
     private void grant(ByteString key, ByteString end) {
         if (permissions().size() > 4) return;

@@ -31,7 +31,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Snapshots between our server and a real etcd, with either's tools. */
+/** Exchanges snapshots between Quorate and etcd in both directions, with the tools of both. */
 @Timeout(900)
 class SnapshotIT {
     private static final Map<String, String> ENVIRONMENT =
@@ -40,7 +40,10 @@ class SnapshotIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** Ours saves; both tools tell the same of the file; theirs restores, the real etcd serves. */
+    /**
+     * Quorate saves, both etcdutl binaries report the same status, and etcd restores and serves the
+     * data.
+     */
     @Test
     @Tag("MA-14")
     @Tag("MA-17")
@@ -80,13 +83,16 @@ class SnapshotIT {
         etcdctl(etcd, "put", "after", "restore");
         etcd.stop();
 
-        // The real hashkv opens the file for writing, so it comes last.
+        // etcd's hashkv opens the file for writing, so it must run last.
         assertEquals(
                 etcdutl(Binaries.quorateEtcdutl(), "hashkv", file.toString(), "-w", "json"),
                 etcdutl(Binaries.etcdutl37(), "hashkv", file.toString(), "-w", "json"));
     }
 
-    /** The real etcd saves; ours restores and serves, and again after it was killed. */
+    /**
+     * etcd saves, and Quorate restores and serves the data, also after a kill and a
+     * defragmentation.
+     */
     @Test
     @Tag("UT-03")
     @Tag("UT-04")
@@ -122,7 +128,7 @@ class SnapshotIT {
         assertEquals("after\nrestore\n", etcdctl(quorate, "get", "after"));
     }
 
-    /** The file of a stopped etcd, which has no digest. */
+    /** The database file of a stopped etcd has no trailing checksum. */
     @Test
     @Tag("UT-13")
     @Tag("SD-40")
@@ -208,7 +214,7 @@ class SnapshotIT {
         assertFalse(Files.exists(member.dataDir()));
     }
 
-    /** Command lines that need no data: exit codes and output as of the real tool. */
+    /** Compares exit codes and output for command lines that need no data. */
     @Test
     @Tag("UT-01")
     @Tag("UT-06")
@@ -253,8 +259,8 @@ class SnapshotIT {
     }
 
     /**
-     * Ours has the backup of etcd 3.5 still, and its migrate can do more; the other flags stand in
-     * columns as wide as the longest needs.
+     * Removes what only Quorate's etcdutl has, the {@code backup} command and the extra {@code
+     * migrate} flags, and normalizes the column widths that those flags change.
      */
     private static Exec.Result withoutExtensions(Exec.Result result) {
         return new Exec.Result(
@@ -269,7 +275,10 @@ class SnapshotIT {
                 .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
     }
 
-    /** As large as {@code -Dsnapshot.megabytes} says, through 256 MiB of heap; prints MB/s. */
+    /**
+     * Moves a snapshot of {@code -Dsnapshot.megabytes} through a 256 MiB heap, and prints the
+     * throughput.
+     */
     @Test
     @Timeout(7200)
     @Tag("MA-14")
@@ -284,12 +293,12 @@ class SnapshotIT {
         }
         Path directory = members.newDirectory("files");
         Path file = directory.resolve("large.db");
-        timed("ours: save", file, () -> save(quorate, file));
+        timed("quorate: save", file, () -> save(quorate, file));
         String hash = hash(quorate);
         String keys = keyCount(quorate);
         assertEquals(megabytes * 16, Integer.parseInt(keys));
         timed(
-                "ours: status",
+                "quorate: status",
                 file,
                 () ->
                         assertEquals(
@@ -307,19 +316,19 @@ class SnapshotIT {
 
         Member etcd =
                 members.create("real", Binaries.etcd37(), "--quota-backend-bytes", "8589934592");
-        timed("real: restore", file, () -> restore(Binaries.etcdutl37(), file, etcd));
+        timed("etcd: restore", file, () -> restore(Binaries.etcdutl37(), file, etcd));
         etcd.start();
         assertEquals(hash, hash(etcd));
         assertEquals(keys, keyCount(etcd));
         Path etcdSnapshot = directory.resolve("back.db");
-        timed("real: save", file, () -> save(etcd, etcdSnapshot));
+        timed("etcd: save", file, () -> save(etcd, etcdSnapshot));
         etcd.stop();
 
         Member restored =
                 members.create("again", Binaries.quorate(), "--quota-backend-bytes", "8589934592")
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
         timed(
-                "ours: restore",
+                "quorate: restore",
                 etcdSnapshot,
                 () -> restore(Binaries.quorateEtcdutl(), etcdSnapshot, restored));
         restored.start();
@@ -327,7 +336,7 @@ class SnapshotIT {
         assertEquals(keys, keyCount(restored));
     }
 
-    /** How many keys there are. */
+    /** Returns the number of keys. */
     private static String keyCount(Member member) {
         String count = etcdctl(member, "get", "", "--prefix", "--count-only", "-w", "fields");
         return count.lines()
@@ -337,7 +346,7 @@ class SnapshotIT {
                 .orElseThrow(() -> new AssertionError(count));
     }
 
-    /** By several writers at once; one whose request times out on a slow machine tries again. */
+    /** Writes with several threads, retrying puts that time out on a slow machine. */
     private static void fill(EtcdClient client, int megabytes) {
         int writers = 8;
         List<Thread> threads = new ArrayList<>();
@@ -386,7 +395,7 @@ class SnapshotIT {
                 label, megabytes, seconds, megabytes / seconds);
     }
 
-    /** Keys, versions, deletions, a transaction, a compaction. */
+    /** Writes keys with several versions, deletions, an empty value and a compaction. */
     private static void fill(Member member) {
         for (int i = 0; i < 60; i++) etcdctl(member, "put", "key" + i % 40, "value" + i);
         etcdctl(member, "del", "key7");

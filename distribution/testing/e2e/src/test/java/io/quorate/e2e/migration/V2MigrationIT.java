@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The data directory of a real etcd 3.4, with keys of both APIs, comes over to our server. */
+/** Migrates the data directory of etcd 3.4, with v2 and v3 keys, to Quorate. */
 @Timeout(300)
 final class V2MigrationIT {
     private static final Path GUIDE = Path.of("../../../docs/operations/migrate-v2-data.md");
@@ -67,7 +67,7 @@ final class V2MigrationIT {
         return result.stdout().strip();
     }
 
-    /** Runs a line with our tools on the path. */
+    /** Runs a shell command with Quorate's tools on the {@code PATH}. */
     private static void sh(String line) {
         Path bin = Binaries.home().resolve("bin");
         String script = "PATH=" + bin + ":$PATH\n" + line;
@@ -126,7 +126,7 @@ final class V2MigrationIT {
         assertEquals("", v3(running, "get", "greeting"));
     }
 
-    /** Types in a block of the guide, but that servers are started and stopped as tests do it. */
+    /** Runs a code block of the guide, but starts and stops servers through the test framework. */
     private void runBlock(String block) {
         for (String line : block.lines().toList()) {
             if (line.startsWith("systemctl stop")) {

@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs an unpacked image as {@code docker run --read-only} would, with the kernel's namespaces
- * alone: each container has its own mounts, process 1 and address, and the user, variables and
- * working directory that the image names. They share a network that nothing else is in.
+ * Runs an unpacked image like {@code docker run --read-only}, using only Linux namespaces. Each
+ * container has its own mounts, PID 1 and IP address, and the image's user, environment and working
+ * directory. The containers share an isolated network.
  */
 final class Containers implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 180;
@@ -47,8 +47,10 @@ final class Containers implements AutoCloseable {
     private final List<Process> processes = new ArrayList<>();
 
     /**
-     * @param config the part of the image's configuration that is about its process
-     * @param names of the containers, which get the addresses 10.0.0.1, 10.0.0.2 and so on
+     * Creates the network.
+     *
+     * @param config the {@code config} object of the image configuration
+     * @param names the container names, which get the addresses 10.0.0.1, 10.0.0.2 and so on
      */
     Containers(Path root, Object config, Path directory, String... names) throws IOException {
         this.root = root;
@@ -66,7 +68,10 @@ final class Containers implements AutoCloseable {
         Files.write(directory.resolve("hosts"), hosts);
     }
 
-    /** A process that holds a new network namespace, and ends with this JVM at the latest. */
+    /**
+     * Starts a process that holds a new network namespace until this JVM exits, and returns its
+     * PID.
+     */
     private long newNetworkNamespace() throws IOException {
         Process holder =
                 new ProcessBuilder("unshare", "--net", "sh", "-c", "echo; exec cat").start();
@@ -75,7 +80,7 @@ final class Containers implements AutoCloseable {
         return holder.pid();
     }
 
-    /** Starts a container whose volume, named as it is, lies at a place. */
+    /** Starts a container, with a volume of the same name mounted at the given path. */
     Container run(String name, String mountPoint, List<String> variables, List<String> command)
             throws IOException {
         List<String> args =
@@ -97,7 +102,7 @@ final class Containers implements AutoCloseable {
         return new Container(process);
     }
 
-    /** As {@code docker volume rm}. */
+    /** Like {@code docker volume rm}. */
     void removeVolume(String name) {
         ReleaseArtifacts.sh(directory, "rm -r \"$1\"", name);
     }
@@ -123,7 +128,7 @@ final class Containers implements AutoCloseable {
     @Override
     public void close() {
         for (Process process : processes) {
-            // Process 1 of a container first, so that its parent is there to collect it.
+            // Kill the container's PID 1 first, so that its parent can reap it.
             List<ProcessHandle> children = process.children().toList();
             children.forEach(ProcessHandle::destroyForcibly);
             if (children.isEmpty()) process.destroyForcibly();
@@ -135,7 +140,7 @@ final class Containers implements AutoCloseable {
         }
     }
 
-    /** One that runs a member. */
+    /** A container that runs a member. */
     final class Container {
         private final Process process;
         private final StringBuffer log = new StringBuffer();
@@ -168,7 +173,7 @@ final class Containers implements AutoCloseable {
             return this;
         }
 
-        /** What {@code docker exec} prints, which must succeed. */
+        /** Like {@code docker exec}: runs a command that must succeed, and returns its output. */
         String exec(String... command) {
             List<String> args = split("nsenter --mount --net --pid -t " + initProcess().pid());
             args.addAll(
@@ -180,7 +185,7 @@ final class Containers implements AutoCloseable {
             return result.stdout();
         }
 
-        /** The exit code after {@code docker stop}. */
+        /** Like {@code docker stop}; returns the exit code. */
         int stop() throws InterruptedException {
             initProcess().destroy();
             assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), log::toString);

@@ -25,7 +25,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** {@code quorate-pack} of the tarball. {@link VendorGuideIT} has one with a foreign plugin. */
+/**
+ * Builds custom distributions with the tarball's {@code quorate-pack}. {@link VendorGuideIT} covers
+ * one with a third-party plugin.
+ */
 @Tag("packaging")
 class CustomDistributionIT {
     private static final String PACK = "quorate-*/bin/quorate-pack own.yml --formats tarball\n";

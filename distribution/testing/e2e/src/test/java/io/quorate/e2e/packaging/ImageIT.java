@@ -21,12 +21,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The container image: read by skopeo, unpacked by umoci, and run by {@link Containers}. */
+/**
+ * Tests the container image: inspected with skopeo, unpacked with umoci, and run with {@link
+ * Containers}.
+ */
 @Tag("packaging")
 class ImageIT {
     @RegisterExtension static final Members DIRECTORIES = Members.perClass();
 
-    /** With this a JVM ends when its start-up cache does not fit. */
+    /** Makes the JVM exit if its AOT cache cannot be used. */
     private static final String REQUIRE_AOT_CACHE = "QUORATE_JAVA_OPTS=-XX:AOTMode=on";
 
     private static Path root;
@@ -143,9 +146,9 @@ class ImageIT {
                 ReleaseArtifacts.get(file, "x-member", "image"));
         List<String> variables =
                 new ArrayList<>(ReleaseArtifacts.strings(file, "x-member", "environment"));
-        // A busy machine must not cost the leader its place.
+        // Prevents leader changes on a busy machine.
         variables.add("ETCD_ELECTION_TIMEOUT=5000");
-        // Or each change of members would have to wait until all have been connected for 5 s.
+        // Otherwise each membership change must wait until all members have been connected for 5 s.
         variables.add("ETCD_STRICT_RECONFIG_CHECK=false");
         try (Containers containers = containers("a", "b", "c")) {
             List<Containers.Container> running = new ArrayList<>();
@@ -194,7 +197,7 @@ class ImageIT {
                         .findFirst()
                         .orElseThrow()
                         .split(",")[0];
-        // In an orderly stop it hands the lead over, if it has it.
+        // A graceful stop transfers leadership if necessary.
         assertEquals(0, leaving.stop());
         assertTrue(
                 survivor.exec("etcdctl", "member", "remove", id)

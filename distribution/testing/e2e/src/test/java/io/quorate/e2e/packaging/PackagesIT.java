@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The packages and the tarball with the runtime, opened by their own tools. {@code
- * src/test/sh/clean-debian.sh} installs the packages under a real systemd.
+ * Inspects the Linux packages and the tarball with the bundled runtime, using their native tools.
+ * {@code src/test/sh/clean-debian.sh} installs the packages under a real systemd.
  */
 @Tag("packaging")
 class PackagesIT {

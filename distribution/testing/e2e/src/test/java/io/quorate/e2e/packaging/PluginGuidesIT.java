@@ -19,9 +19,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Does what {@code docs/extending/plugin-templates.md} says, on free ports: builds the skeletons
- * outside the reactor, installs them, and runs a cluster on all three. It runs a part of each kit;
- * {@code -Dskeletons.kit='*'} runs all of them.
+ * Runs the commands of {@code docs/extending/plugin-templates.md} on free ports: builds the plugin
+ * templates outside the reactor, installs them, and runs a cluster on all three. It runs a subset
+ * of each TCK; {@code -Dskeletons.kit='*'} runs every test.
  */
 @Tag("packaging")
 class PluginGuidesIT {
@@ -55,7 +55,9 @@ class PluginGuidesIT {
         Path report =
                 project.resolve(
                         "storage/target/surefire-reports/TEST-com.example.storage.FullDiskTest.xml");
-        assertTrue(Files.readString(report).contains("holds no log"), "the kit says what it skips");
+        assertTrue(
+                Files.readString(report).contains("holds no log"),
+                "the TCK must report what it skips");
     }
 
     private static String script() throws IOException {

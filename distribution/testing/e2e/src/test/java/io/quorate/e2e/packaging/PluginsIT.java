@@ -36,7 +36,10 @@ import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 
-/** {@code etcd plugins install}, {@code verify} and {@code remove}, with what the build makes. */
+/**
+ * Tests {@code etcd plugins install}, {@code verify} and {@code remove} with plugins from this
+ * build.
+ */
 class PluginsIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final Path HAZELCAST =
@@ -56,7 +59,7 @@ class PluginsIT {
         assertTrue(result.stderr().contains(expected), result::stderr);
     }
 
-    /** Whatever fails, the server finds a whole plugin or none. */
+    /** Lists the plugins directory. After any failure it must contain a complete plugin or none. */
     private static List<String> installedEntries(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -104,7 +107,7 @@ class PluginsIT {
         Path text = Files.writeString(jar.resolveSibling("text.jar"), "no jar");
         assertRejected("text.jar", plugins(directory, "install", text.toString()));
         assertEquals(List.of(), installedEntries(directory));
-        // What an installation left that was killed.
+        // Simulates the leftovers of a killed installation.
         Files.writeString(
                 Files.createDirectories(directory.resolve(".coming/plugin")).resolve("half.jar"),
                 "half");
@@ -146,7 +149,7 @@ class PluginsIT {
         assertEquals(List.of("acme"), installedEntries(directory));
     }
 
-    /** Runs a program of the JDK; the first text is its name and words without blanks. */
+    /** Runs a JDK tool. The first argument is its name and options, separated by spaces. */
     private static void runJdkTool(String commandLine, String... extraArgs) {
         List<String> command = new ArrayList<>(List.of(commandLine.split(" ")));
         command.set(0, System.getProperty("java.home") + "/bin/" + command.getFirst());
@@ -271,7 +274,7 @@ class PluginsIT {
         return context;
     }
 
-    /** The artifact needs another, which its description alone names. */
+    /** The artifact has a dependency that only its POM declares. */
     @Test
     void installResolvesTransitiveDependencies() throws Exception {
         Path directory = members.newDirectory("plugins");
@@ -292,11 +295,11 @@ class PluginsIT {
                         "--repository=" + repository.toUri(),
                         "com.acme:acme:1");
         Exec.Result broken = Exec.run(install, local, "");
-        // A license is no jar, which the trial finds.
+        // The published file is not a jar, which the trial load detects.
         assertRejected("helper-1.jar", broken);
         assertFalse(Files.exists(directory.resolve("acme")));
         publish(repository, "helper", jarWithoutClasses(), "logging");
-        // A library that the server has too.
+        // A library that the server already has.
         publish(repository, "logging", serverLibrary("slf4j-api"), "");
         Path emptyCache = members.newDirectory("cache");
         Exec.Result installed =

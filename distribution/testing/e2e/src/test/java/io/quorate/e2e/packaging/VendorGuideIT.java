@@ -31,15 +31,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Does what {@code docs/extending/storage-plugin.md} says in its numbered steps, command by
- * command: builds the example plugin outside the reactor from installed artifacts, runs it through
- * the kit, drops it into the unpacked tarball, kills and restarts a member on it, moves its data,
- * and packs a tarball with it. Members of that tarball then give the same answers on the example as
- * on ours, and outlive a full disk.
+ * Runs the numbered steps of {@code docs/extending/storage-plugin.md}: builds the example plugin
+ * outside the reactor, runs the TCK, installs the plugin, kills and restarts a member on it,
+ * migrates its data, and packs a tarball. Members from that tarball must then respond as on the
+ * {@code file} backend and survive a full disk.
  *
- * <p>The artifacts are installed into a repository of the test's own; for everything else that is
- * an alias of the user's, so nothing is downloaded twice and nothing of ours gets there. {@code
- * -Dvendor.kit=RocksReopenTest} runs one group of the kit instead of all.
+ * <p>Quorate's artifacts go into a private Maven repository that links to the user's for everything
+ * else, so nothing is downloaded twice and nothing is installed there. {@code
+ * -Dvendor.kit=RocksReopenTest} runs a single TCK class.
  */
 @Tag("packaging")
 class VendorGuideIT {
@@ -91,7 +90,7 @@ class VendorGuideIT {
         Path executable = project.resolve("unpacked/bin/etcd");
         assertBehavesLikeFileBackend(executable);
         boolean ran = FullDiskScenario.runScenario(members, executable, "file", "rocks");
-        Assumptions.assumeTrue(ran, "all but the full disk: mounting is not allowed");
+        Assumptions.assumeTrue(ran, "the full-disk scenario was skipped: mounting is not allowed");
     }
 
     private static void assertVendorBranding(Path project, String output) {
@@ -110,7 +109,10 @@ class VendorGuideIT {
                 """);
     }
 
-    /** The example has no file access that the kit could watch: whole members stand in for it. */
+    /**
+     * The TCK cannot intercept the example's native file access, so whole members are compared
+     * instead.
+     */
     private void assertBehavesLikeFileBackend(Path executable) {
         StorageComparison comparison = new StorageComparison();
         for (String state : List.of("file", "rocks")) {
@@ -133,7 +135,7 @@ class VendorGuideIT {
         assertTrue(pom.contains("<quorate.version>" + VERSION + "</quorate.version>"), VERSION);
     }
 
-    /** The groups of the kit that the example extends. */
+    /** Returns the TCK classes that the example extends. */
     private static Set<String> tckTestClasses(Path project) throws IOException {
         return names(project.resolve("src/test/java/com/example/rocks"), "", ".java");
     }
@@ -185,11 +187,11 @@ class VendorGuideIT {
     private static Path tarball() {
         Path file =
                 Binaries.home().resolveSibling("quorate-" + VERSION + ".tar.gz").toAbsolutePath();
-        assertTrue(Files.exists(file), file + " is missing; mvn verify makes it");
+        assertTrue(Files.exists(file), file + " is missing; run mvn verify");
         return file;
     }
 
-    /** A repository with our artifacts as an install leaves them, and aliases of all others. */
+    /** Creates a Maven repository with Quorate's artifacts and links to all others. */
     private static Path repository(Path repository) throws IOException {
         Path userRepository = Path.of(System.getProperty("maven.repository", ""));
         linkEntries(userRepository, repository, "io");
@@ -220,7 +222,7 @@ class VendorGuideIT {
     }
 
     private static void install(Path repository, Path file, String artifact) throws IOException {
-        assertTrue(Files.exists(file), file + " is missing; mvn verify makes it");
+        assertTrue(Files.exists(file), file + " is missing; run mvn verify");
         Path target = repository.resolve("io/quorate").resolve(artifact).resolve(VERSION);
         Files.createDirectories(target);
         String name =

@@ -27,7 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** {@code etcd gateway} as a process: what it costs, beside etcd's own. */
+/** Runs {@code etcd gateway} as a process and compares its resource use with etcd's. */
 @Timeout(300)
 final class GatewayIT {
     private static final int ROUNDS = Integer.getInteger("gateway.rounds", 5_000);
@@ -35,14 +35,14 @@ final class GatewayIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** As on all machines where a gateway was started before. */
+    /** Measure with the AOT cache in place. */
     @BeforeAll
     static void recordAotCache() {
         List<String> gateway = List.of(Binaries.quorate().toString(), "gateway");
         assertEquals(0, Exec.run(gateway, Map.of("QUORATE_AOT", "record"), "").exitCode());
     }
 
-    /** A gateway of a server program, on a port of its own. */
+    /** A gateway process on its own port. */
     private record Gateway(Process process, int port) implements AutoCloseable {
         static Gateway start(Path program, int targetPort) throws IOException {
             int port = Member.freePort();
@@ -64,21 +64,21 @@ final class GatewayIT {
             return new Gateway(process, port);
         }
 
-        /** Processor time that it has used, in milliseconds. */
+        /** Returns the CPU time used so far, in milliseconds. */
         long cpuMillis() throws IOException {
             String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
             String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
             return 10 * (Long.parseLong(fields[11]) + Long.parseLong(fields[12]));
         }
 
-        /** The most memory that it has had, in bytes. */
+        /** Returns the peak resident set size in bytes. */
         long peakRssBytes() throws IOException {
             for (String line : Files.readAllLines(Path.of("/proc/" + process.pid() + "/status"))) {
                 if (line.startsWith("VmHWM:")) {
                     return 1024 * Long.parseLong(line.replaceAll("[^0-9]", ""));
                 }
             }
-            throw new AssertionError("no memory");
+            throw new AssertionError("no VmHWM in the process status");
         }
 
         @Override
@@ -101,9 +101,9 @@ final class GatewayIT {
     }
 
     /**
-     * Small messages there and back, by turns through ours and etcd's. Processor time is compared:
-     * how long things take depends on what else the machine does. The start is told and not judged,
-     * for there is nothing to compare it with on a machine of any speed.
+     * Echoes small messages through both gateways alternately. Compares CPU time, because elapsed
+     * time depends on other load on the machine. Start-up cost is printed but not asserted, because
+     * it has no machine-independent baseline.
      */
     @Test
     @Tag("GT-01")
@@ -121,7 +121,7 @@ final class GatewayIT {
                     cpuMillis.set(1, cpuMillis.getLast() + measureCpu(etcd));
                 }
                 String summary =
-                        "start %d ms of processor time, %d MB; %d round trips: %d ms, etcd's %d ms"
+                        "start-up: %d ms of CPU time, %d MB; %d round trips: %d ms, etcd %d ms"
                                 .formatted(
                                         startupCpuMillis,
                                         quorate.peakRssBytes() / 1_000_000,
@@ -130,7 +130,8 @@ final class GatewayIT {
                                         cpuMillis.getLast());
                 System.out.println(summary);
                 assertTrue(quorate.peakRssBytes() < MAX_RSS_BYTES, summary);
-                // The clock of processes has ticks of 10 ms, and caches are shared with others.
+                // Allow for the 10 ms resolution of process CPU time and for CPU caches shared with
+                // other processes.
                 assertTrue(cpuMillis.getFirst() <= cpuMillis.getLast() * 1.2 + 30, summary);
             }
         }
@@ -163,7 +164,7 @@ final class GatewayIT {
                 OutputStream out = client.getOutputStream();
                 in.transferTo(out);
             } catch (IOException e) {
-                // The client is done, or the test.
+                // The client disconnected or the test ended.
             }
         }
     }

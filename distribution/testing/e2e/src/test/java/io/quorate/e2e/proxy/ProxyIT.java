@@ -39,10 +39,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * {@code etcd grpc-proxy} as a process: ours and the real one before each other's members, and what
- * clients see through ours while members are killed.
+ * Runs {@code etcd grpc-proxy} as a process: each implementation in front of the other's member,
+ * and Quorate's proxy while members are killed.
  *
- * <p>{@code -Dproxy.kills=30} is a long run, {@code -Dseed=N} repeats its kills.
+ * <p>{@code -Dproxy.kills=30} makes a long run, and {@code -Dseed=N} repeats the kills.
  */
 final class ProxyIT {
     private static final int KILLS = Integer.getInteger("proxy.kills", 3);
@@ -55,7 +55,7 @@ final class ProxyIT {
 
     private final CountDownLatch stopSignal = new CountDownLatch(1);
 
-    /** The proxy and the members are of two programs; the tool is the real one. */
+    /** The client is etcd's own etcdctl. */
     @Test
     @Tag("GP-01")
     @Tag("GP-08")
@@ -94,7 +94,7 @@ final class ProxyIT {
         }
     }
 
-    /** What etcd's manual does with a proxy, by its commands and with the addresses of a test. */
+    /** Runs the proxy examples of etcd's documentation, with test addresses. */
     @Test
     @Tag("GP-13")
     @Tag("ME-41")
@@ -122,13 +122,14 @@ final class ProxyIT {
                                 "--resolver-prefix=___grpc_proxy_endpoint",
                                 "--resolver-ttl=60"));
         try (ProxyProcess plain = new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
-            // A client without TLS reaches the members by the proxy only.
+            // A plaintext client can reach the member only through the proxy.
             String memberAddress = member.endpoint().replace("https://", "");
             assertNotEquals(
                     0, run(memberAddress, "endpoint", "status", "--command-timeout=2s").exitCode());
             assertTrue(
                     etcdctl(plain.endpoint(), "endpoint", "status").startsWith(plain.endpoint()));
-            // It asks for the members, and goes on with those that it is told of.
+            // With --cluster, etcdctl checks the endpoints in the member list, which names the
+            // proxy.
             String healthy = run(plain.endpoint(), "endpoint", "health", "--cluster").stdout();
             assertTrue(healthy.startsWith(plain.endpoint() + " is healthy"), healthy);
 
@@ -140,7 +141,7 @@ final class ProxyIT {
                 String[] list = {"member", "list"};
                 Cluster.await(
                         () -> etcdctl(plain.endpoint(), list).lines().count() == 2,
-                        () -> ": two proxies on the list");
+                        () -> ": two proxies in the member list");
                 String listed = etcdctl(plain.endpoint(), list);
                 for (ProxyProcess proxy : List.of(plain, secure)) {
                     assertTrue(listed.contains(", , " + proxy.endpoint() + ", false\n"), listed);
@@ -283,7 +284,7 @@ final class ProxyIT {
                 return;
             } catch (StatusRuntimeException e) {
                 if (System.nanoTime() - deadline > 0) {
-                    throw new AssertionError("no write goes through; seed " + SEED, e);
+                    throw new AssertionError("no write succeeded; seed " + SEED, e);
                 }
             }
         }
@@ -305,19 +306,21 @@ final class ProxyIT {
                     failure.isEmpty(),
                     () -> "seed " + SEED + ", " + entry.getKey() + ": " + failure.get());
         }
-        assertTrue(completed > 50, "too few answers to mean anything: " + completed);
+        assertTrue(
+                completed > 50,
+                "too few completed operations for a meaningful check: " + completed);
     }
 
     private static void verify(Map<WatchClient, Thread> watches) throws InterruptedException {
         for (Thread thread : watches.values()) {
             thread.join(TimeUnit.SECONDS.toMillis(RECOVERY_SECONDS));
-            assertFalse(thread.isAlive(), "a watch did not come to the end; seed " + SEED);
+            assertFalse(thread.isAlive(), "a watch did not receive the last key; seed " + SEED);
         }
         var changes = watches.keySet().iterator().next().changes();
         assertEquals(
                 changes.size(),
                 changes.keySet().stream().mapToLong(revision -> revision).max().orElseThrow() - 1,
-                "each revision from 2 on has its events; seed " + SEED);
+                "every revision from 2 on must have events; seed " + SEED);
         for (WatchClient watch : watches.keySet()) {
             assertEquals(List.of(), watch.violations(changes), () -> "seed " + SEED);
         }

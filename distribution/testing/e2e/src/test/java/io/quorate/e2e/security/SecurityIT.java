@@ -82,7 +82,7 @@ final class SecurityIT {
                     .flatMap(service -> service.getMethods().stream())
                     .toList();
 
-    /** They are open to clients without credentials and ignore a token. */
+    /** RPCs that need no credentials and ignore a token. */
     private static final Set<String> EXEMPT =
             Set.of(
                     "etcdserverpb.Auth/Authenticate",
@@ -415,7 +415,9 @@ final class SecurityIT {
         return channel;
     }
 
-    /** Without an advertised URL, because the proxy would then answer MemberList itself. */
+    /**
+     * Starts a proxy without an advertised URL, because it would otherwise serve MemberList itself.
+     */
     private ManagedChannel proxy(Member member) {
         var proxy =
                 new ProxyProcess(
@@ -547,7 +549,10 @@ final class SecurityIT {
         }
     }
 
-    /** Returns the whole response. The JDK's client would not send a Host header of our choice. */
+    /**
+     * Returns the whole response. Uses a raw socket because the JDK's client does not allow a
+     * custom Host header.
+     */
     private static String http(int port, String request, String body, String... headers)
             throws IOException {
         try (Socket socket = send(port, request, body, headers)) {

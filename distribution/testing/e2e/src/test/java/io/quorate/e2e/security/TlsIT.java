@@ -31,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Clusters of processes with TLS by etcd's flags, and the real etcdctl. */
+/** Tests clusters configured with etcd's TLS flags, using etcd's own etcdctl. */
 @Timeout(300)
 final class TlsIT {
     @RegisterExtension final Members members = Members.perTest();
@@ -90,7 +90,8 @@ final class TlsIT {
         a.awaitLog("the certificate is \\\"CN=stranger\\\"");
         a.awaitLog("serving client traffic securely");
 
-        // A member of strangers is not let in, and learns nothing.
+        // A member with a certificate from another CA is rejected and cannot fetch cluster
+        // information.
         Member untrustedMember =
                 members.create("d", Binaries.quorate(), flags(untrusted, "stranger", transport))
                         .asClusterMember()
@@ -107,7 +108,7 @@ final class TlsIT {
                 untrustedMember::diagnostics);
         a.awaitLog("rejected connection on peer endpoint");
 
-        // Nor is a member that comes without TLS; it is told what to do.
+        // A member without TLS is also rejected, and logs how to fix its configuration.
         Member plain =
                 members.create("e", Binaries.quorate(), "--transport=" + transport)
                         .asClusterMember();
@@ -120,7 +121,7 @@ final class TlsIT {
         plain.await(mismatchLogged);
     }
 
-    /** A member is a client of its peers as well, which people forget. */
+    /** A common mistake: a peer certificate also needs the clientAuth usage. */
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2"})
     @Tag("TL-20")
@@ -144,7 +145,10 @@ final class TlsIT {
         b.await(clientLogged);
     }
 
-    /** Nobody says whom to trust, so any authority could have signed a certificate for a host. */
+    /**
+     * Without a configured CA, any trusted authority could sign for a host, so the certificate must
+     * match the SRV domain.
+     */
     @Test
     @Tag("DN-07")
     @Tag("SD-20")
@@ -191,8 +195,8 @@ final class TlsIT {
     }
 
     /**
-     * With verified certificates a client needs no password; with one it is the user that the
-     * password belongs to.
+     * A client with a verified certificate needs no password. If it sends one, the password's user
+     * takes precedence.
      */
     @Test
     @Tag("SE-104")
@@ -251,7 +255,7 @@ final class TlsIT {
         member.stop();
         String auditLog = Files.readString(audit);
         assertTrue(auditLog.contains("\"user\":\"alice\",\"certificate\":\"alice\""), auditLog);
-        // A password counts before the certificate, which is told all the same.
+        // The password takes precedence, but the certificate is still audited.
         assertTrue(auditLog.contains("\"user\":\"root\",\"certificate\":\"alice\""), auditLog);
         assertFalse(auditLog.contains("secret") || auditLog.contains("wrong"), auditLog);
     }
@@ -293,8 +297,8 @@ final class TlsIT {
     }
 
     /**
-     * etcd's gateway would make every call as the user of its own certificate, and refuses clients
-     * whose certificate names one.
+     * etcd's gateway would make every request as the user of its own certificate, so it rejects
+     * client certificates that have a Common Name.
      */
     @Test
     @Tag("GW-14")
@@ -422,7 +426,7 @@ final class TlsIT {
                         .start();
         cluster.put("key", "value");
         Member a = cluster.member("a");
-        // To skip the verification is to ask for TLS, without any other flag.
+        // Skipping verification implies TLS, without any other flag.
         List<String> get =
                 List.of(
                         Binaries.quorateEtcdctl().toString(),

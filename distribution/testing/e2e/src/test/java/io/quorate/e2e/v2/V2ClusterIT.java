@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What the v2 API does at a follower, and for clients with certificates; asked by curl. */
+/** Tests the v2 API on a follower and with client certificates, using curl. */
 @Timeout(300)
 final class V2ClusterIT {
     @RegisterExtension final Members members = Members.perTest();
@@ -29,7 +29,7 @@ final class V2ClusterIT {
     void followerAcceptsWritesAndRejectsLeaderStats() {
         Cluster cluster =
                 new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").start();
-        // The leader may change at any time.
+        // Retry, because the leader may change at any time.
         cluster.await(() -> {
             String follower = cluster.otherThan(cluster.leader()).endpoint();
             return curl(follower + "/v2/keys/q", "-d", "value=1").endsWith(" 201")
@@ -67,7 +67,7 @@ final class V2ClusterIT {
         }
     }
 
-    /** The status of the answer. */
+    /** Sends a PUT and returns the status code. */
     private static int put(Certificates certificates, String user, String url, String body) {
         String response =
                 curl(
@@ -84,7 +84,7 @@ final class V2ClusterIT {
         return Integer.parseInt(response.substring(response.lastIndexOf(' ') + 1));
     }
 
-    /** The body, a blank, and the status. */
+    /** Returns the response body, a space and the status code. */
     private static String curl(String... args) {
         List<String> command =
                 new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-w", " %{http_code}"));

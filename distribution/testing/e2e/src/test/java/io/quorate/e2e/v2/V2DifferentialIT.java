@@ -25,10 +25,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Sends the same random requests to the v2 API of our server and of a real etcd 3.4, and compares
- * all answers, all events that are waited for, and what the servers count.
+ * Sends the same random v2 requests to Quorate and etcd 3.4, and compares all responses, watch
+ * events and store statistics.
  *
- * <p>{@code -Dseed=N} replays a run, {@code -Dv2.requests=N} sets its length.
+ * <p>{@code -Dseed=N} replays a run, and {@code -Dv2.requests=N} sets its length.
  */
 @Timeout(3600)
 final class V2DifferentialIT {
@@ -39,7 +39,7 @@ final class V2DifferentialIT {
     private static final Pattern CODE = Pattern.compile("\"errorCode\":(\\d+)");
     private static final int MAX_DIFFERENCES = Integer.getInteger("v2.differences", 5);
 
-    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
     private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @RegisterExtension final Members members = Members.perTest();
@@ -50,14 +50,17 @@ final class V2DifferentialIT {
     private final List<String> differences = new ArrayList<>();
     private final List<WatchPair> watches = new ArrayList<>();
 
-    /** How many answers of each kind there were: a run that met refusals only shows it here. */
+    /**
+     * Response counts by method, status and error code, which reveal a run that consisted mostly of
+     * errors.
+     */
     private final Map<String, Integer> outcomeCounts = new TreeMap<>();
 
     private Server etcd;
     private Server quorate;
     private long index;
 
-    /** A server and the connection to it. */
+    /** A server and a connection to it. */
     private static final class Server {
         private final Member member;
         private RawHttpConnection connection;
@@ -87,7 +90,7 @@ final class V2DifferentialIT {
         }
     }
 
-    /** Two clients that wait for the same. */
+    /** The same watch on both servers. */
     private record WatchPair(
             V2Request request, String path, long waitIndex, V2Watch real, V2Watch ours) {
         void close() throws IOException {
@@ -171,7 +174,8 @@ final class V2DifferentialIT {
             if (i % EXPIRY_EVERY == 0) compareExpiry();
         }
         assertNoDifferences();
-        System.out.println("v2 differential: " + REQUESTS + " agreed; answers: " + outcomeCounts);
+        System.out.println(
+                "v2 differential: " + REQUESTS + " requests matched; responses: " + outcomeCounts);
     }
 
     private Member start(String name, java.nio.file.Path executable, String... flags) {
@@ -213,7 +217,7 @@ final class V2DifferentialIT {
         if (recent.size() > HISTORY_SIZE) recent.removeFirst();
     }
 
-    /** One difference often explains the next, so some are gathered. */
+    /** Collects several differences before failing, because one often explains the next. */
     private void recordDifference(String expected, String actual) {
         differences.add(
                 "%s%nexpected: %s%nactual:   %s"
@@ -226,7 +230,7 @@ final class V2DifferentialIT {
         assertTrue(
                 differences.isEmpty(),
                 () ->
-                        "the last of these requests were answered otherwise; replay with -Dseed=%d%n%s"
+                        "the response to the last request of each group differs; replay with -Dseed=%d%n%s"
                                 .formatted(seed, String.join("\n\n", differences)));
     }
 
@@ -234,14 +238,14 @@ final class V2DifferentialIT {
         return text.length() < 2000 ? text : text.substring(0, 2000) + "…";
     }
 
-    /** Both servers notice before the next request. */
+    /** Starts the same watch on both servers, which register it before the next request. */
     private void startWatches() throws Exception {
         boolean stream = generator.oneIn(3);
         boolean root = generator.oneIn(8);
-        // Of the root's own changes there are none.
+        // The root itself never changes, so only a recursive watch on it fires.
         boolean recursive = root || generator.oneIn(2);
         String path = root ? "/" : generator.simplePath();
-        // A stream that begins in the past ends in etcd with the first change.
+        // In etcd, a streaming watch that starts in the past ends after its first event.
         long waitIndex = stream ? 0 : generator.waitIndex(index);
         V2Request request =
                 V2Request.get(
@@ -259,7 +263,10 @@ final class V2DifferentialIT {
         return "\"the last at " + path + "\"";
     }
 
-    /** Everybody who waits is told something, and the servers hold and have counted the same. */
+    /**
+     * Triggers every pending watch, then compares the events, the contents and the statistics of
+     * both servers.
+     */
     private void checkpoint(int done) throws Exception {
         for (WatchPair watch : watches) {
             String top = watch.path.replaceAll("(?<=.)/.*", "");
@@ -290,7 +297,9 @@ final class V2DifferentialIT {
         if (!actual.equals(expected)) recordDifference(expected, actual);
     }
 
-    /** Of what was refused etcd counts some as done, so that is left out. */
+    /**
+     * Omits the per-operation counters, because etcd counts some rejected requests as successful.
+     */
     private static String storeStats(Server server) throws IOException {
         V2Request store = new V2Request("GET", "/v2/stats/store", "", "");
         server.send(store);
@@ -301,7 +310,7 @@ final class V2DifferentialIT {
         return watch.events().stream().map(event -> V2Response.of(request, event)).toList();
     }
 
-    /** A file and a directory end, one after the other: nothing else happens meanwhile. */
+    /** Lets a key and then a directory expire, with no other activity. */
     private void compareExpiry() throws IOException {
         compare(V2Request.delete("/a", "recursive=true"));
         compare(V2Request.put("/a/b/c", "value=1"));

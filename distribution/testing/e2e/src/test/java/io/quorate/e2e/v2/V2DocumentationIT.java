@@ -28,8 +28,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What manuals print for the v2 API, by curl and by the etcdctl of etcd 3.4: those of etcd, and
- * docs/reference/v2-api.md.
+ * Runs the v2 examples from etcd's documentation and from docs/reference/v2-api.md, using curl and
+ * etcdctl 3.4.
  */
 @Timeout(180)
 final class V2DocumentationIT {
@@ -37,10 +37,10 @@ final class V2DocumentationIT {
     private static final Pattern EXAMPLES = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
     private static final Pattern EXAMPLE = Pattern.compile("(?m)^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)");
 
-    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
     private static final String PEER_URL = "http://127.0.0.1:2380";
 
-    /** What no two servers have in common; and what etcd counts of its own doings. */
+    /** Fields that differ between servers, and counters that include etcd's internal requests. */
     private static final Pattern VARIABLE_FIELDS =
             Pattern.compile(
                     "(?<=\"(gets|sets|create)(Success|Fail)\":)\\d+|\"(expiration|startTime|uptime)\":\"[^\"]*\"|(?<=\"id\":\")[0-9a-f]+(?=\",\"name\":\"\")");
@@ -67,7 +67,7 @@ final class V2DocumentationIT {
         Member quorate = startServer("ours", Binaries.quorate());
         List<Executable> checks = new ArrayList<>();
         for (SessionScript.Command call : SessionScript.read(session).commands()) {
-            // At once, as some answers take their time.
+            // Run both concurrently, because some commands are slow.
             var expected = CompletableFuture.supplyAsync(() -> run(etcd, call.text()));
             Exec.Result actual = run(quorate, call.text());
             checks.add(() -> assertEquals(expected.join(), actual, call.text()));
@@ -76,7 +76,7 @@ final class V2DocumentationIT {
         assertAll(checks);
     }
 
-    /** The examples of the guide need a new server, as it says. */
+    /** The guide's examples assume a new server. */
     @Test
     void guideExamplesProduceDocumentedOutput() throws IOException {
         Member member = startServer("guide", Binaries.quorate());
@@ -107,7 +107,7 @@ final class V2DocumentationIT {
         String localized =
                 line.replace("127.0.0.1:2379", member.endpoint())
                         .replace("localhost:2379", member.endpoint());
-        // Without its progress.
+        // Suppress curl's progress meter.
         String quiet = localized.replaceFirst("^curl ", "curl -s ");
         Exec.Result result = Exec.run(List.of("sh", "-c", quiet), environment, "");
         return new Exec.Result(

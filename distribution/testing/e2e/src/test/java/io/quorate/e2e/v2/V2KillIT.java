@@ -25,15 +25,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Clients write through the v2 API while one member is killed and another loses its disk. Nothing
- * that was acknowledged is lost, and all members, each on a storage of its own, hold the same.
+ * Clients write through the v2 API while one member is killed and another loses its disk. No
+ * acknowledged write may be lost, and all members, on different storage plugins, must end with the
+ * same data.
  */
 @Timeout(300)
 final class V2KillIT {
     private static final int WRITERS = 4;
     private static final int KEYS = 20;
 
-    /** Acknowledged writes between two events. */
+    /** Acknowledged writes between two faults. */
     private static final int WRITES_PER_PHASE = Integer.getInteger("v2.stage", 200);
 
     private static final Pattern VALUE = Pattern.compile("\"value\":\"([^\"]*)\"");
@@ -43,7 +44,7 @@ final class V2KillIT {
     private final AtomicInteger acknowledged = new AtomicInteger();
     private volatile boolean stopped;
 
-    /** Sets its own keys to rising numbers, and puts the same numbers into a queue. */
+    /** Sets its own keys to increasing numbers, and appends the same numbers to a queue. */
     private final class Writer implements Runnable {
         private final String name;
         private final List<FaultInjectingCluster.Node> nodes;
@@ -69,7 +70,10 @@ final class V2KillIT {
             }
         }
 
-        /** Goes to the next member when one does not answer; what became of it nobody knows. */
+        /**
+         * Sends a request and returns whether it was acknowledged. On failure the outcome is
+         * unknown, and the writer moves to the next member.
+         */
         private boolean trySend(V2Request request) {
             try {
                 if (connection == null) {
@@ -92,7 +96,7 @@ final class V2KillIT {
             try {
                 if (connection != null) connection.close();
             } catch (IOException e) {
-                // It is given up anyway.
+                // Ignored: the connection is being discarded.
             }
             connection = null;
         }
@@ -100,11 +104,11 @@ final class V2KillIT {
         void verify(RawHttpConnection reader) throws IOException {
             for (var entry : lastAcknowledged.entrySet()) {
                 int value = Integer.parseInt(values(reader, entry.getKey()).getFirst());
-                // A later write may have come through without an answer.
+                // A later write may have been applied without being acknowledged.
                 assertTrue(value >= entry.getValue(), entry + " is " + value);
             }
             List<String> all = values(reader, "/q" + name);
-            assertEquals(new HashSet<>(all).size(), all.size(), "nothing is written twice");
+            assertEquals(new HashSet<>(all).size(), all.size(), "no value may be enqueued twice");
             Set<String> missing = new HashSet<>();
             queued.forEach(value -> missing.add(value.toString()));
             all.forEach(missing::remove);
@@ -128,7 +132,7 @@ final class V2KillIT {
             nodes.getFirst().start();
             awaitMoreWrites();
             Cluster.await(
-                    () -> cluster.replace(nodes.get(1)), () -> " that the second is replaced");
+                    () -> cluster.replace(nodes.get(1)), () -> ": replacing the second member");
             awaitMoreWrites();
             stopped = true;
             for (Thread thread : threads) thread.join();
@@ -155,7 +159,7 @@ final class V2KillIT {
         return String.join("\n", dumps(nodes).toList());
     }
 
-    /** All keys of each member with their indexes; why not, where one does not answer yet. */
+    /** Returns each member's index and keys, or the error if it is not reachable yet. */
     private static Stream<String> dumps(List<FaultInjectingCluster.Node> nodes) {
         return nodes.stream()
                 .map(node -> {

@@ -5,11 +5,11 @@ import io.quorate.e2e.framework.RawHttpConnection;
 import java.io.IOException;
 
 /**
- * A request to the keys of the v2 API.
+ * A request to {@code /v2/keys}.
  *
- * @param target path and query, coded
- * @param contentType of the body; empty for none
- * @param body a character for each byte
+ * @param target the URL-encoded path and query
+ * @param contentType the content type, or empty if there is no body
+ * @param body one character per byte
  */
 public record V2Request(String method, String target, String contentType, String body) {
     static final String FORM = "application/x-www-form-urlencoded";
@@ -27,7 +27,7 @@ public record V2Request(String method, String target, String contentType, String
         return new V2Request("DELETE", KEYS + path + "?" + query, "", "");
     }
 
-    /** Sends it and reads the head of the answer. */
+    /** Sends the request and reads the response's status and headers. */
     public RawHttpConnection.Head exchange(RawHttpConnection connection) throws IOException {
         send(connection);
         return connection.readHead();
@@ -38,7 +38,7 @@ public record V2Request(String method, String target, String contentType, String
         connection.send(method, target, headers, body);
     }
 
-    /** Whether {@code nodes} come in their order: the first value counts. */
+    /** Returns whether the response is sorted. The first {@code sorted} parameter wins. */
     boolean isSorted() {
         int first = target.indexOf("sorted=");
         return first >= 0 && target.startsWith("sorted=true", first);

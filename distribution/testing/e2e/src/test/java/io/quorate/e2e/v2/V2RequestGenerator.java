@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Random requests to the keys of the v2 API: mostly such as change something, some that are wrong.
- * There are few names and few values, so that they meet. No life ends while requests go on.
+ * Generates random {@code /v2/keys} requests, mostly writes and some invalid. It uses few names and
+ * values so that requests collide. TTLs are long enough that nothing expires.
  */
 final class V2RequestGenerator {
     private static final List<String> NAMES = List.of("a", "b", "c");
@@ -56,7 +56,7 @@ final class V2RequestGenerator {
 
     private final Random random;
 
-    /** The last change that an answer told of a path. */
+    /** The last modified index observed for each path. */
     private final Map<String, Long> indexes = new HashMap<>();
 
     V2RequestGenerator(long seed) {
@@ -73,7 +73,7 @@ final class V2RequestGenerator {
         return request(pick(List.of("PATCH", "OPTIONS", "BREW")), List.of());
     }
 
-    /** Learns from an answer, so that later requests can expect what is there. */
+    /** Records a response, so that later conditional requests can match. */
     void observe(V2Request request, V2Response response) {
         indexes.put(path(request), response.index());
     }
@@ -90,13 +90,13 @@ final class V2RequestGenerator {
         return path.toString();
     }
 
-    /** Of what a client waits for. */
+    /** Returns a path to watch. */
     String simplePath() {
         String path = "/" + pick(NAMES);
         return random.nextBoolean() ? path : path + "/" + pick(NAMES);
     }
 
-    /** From where a client waits: the next change, one of the past, or one that is yet to come. */
+    /** Returns a {@code waitIndex}: none, one in the past, or one in the future. */
     long waitIndex(long last) {
         return switch (random.nextInt(4)) {
             case 0 -> Math.max(1, last - random.nextInt(1100));
@@ -121,7 +121,7 @@ final class V2RequestGenerator {
         for (String parameter : parameters) {
             boolean sendInBody = form && !oneIn(10);
             (sendInBody ? inBody : inQuery).add(withValue(parameter, "/v2/keys" + path));
-            // Both have it, and one of them counts.
+            // Sometimes put the parameter in both the query and the body, to test precedence.
             if (oneIn(50)) inQuery.add(withValue(parameter, ""));
         }
         Collections.shuffle(inQuery, random);
@@ -136,7 +136,7 @@ final class V2RequestGenerator {
         return String.join(oneIn(100) ? "&&" : "&", parameters).replace(" ", "%20");
     }
 
-    /** Completes {@code name=} with a value. */
+    /** Appends a random value to {@code name=}. */
     private String withValue(String parameter, String path) {
         if (!parameter.endsWith("=")) return parameter;
         return parameter
@@ -206,7 +206,7 @@ final class V2RequestGenerator {
         return parameters;
     }
 
-    /** What the method has no use for, or nobody. */
+    /** Occasionally adds parameters that do not apply to the method, or are unknown. */
     private void addIrrelevantParameters(List<String> parameters) {
         if (oneIn(60)) parameters.add("stream=");
         if (oneIn(60)) parameters.add("waitIndex=");

@@ -14,12 +14,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What a server of the v2 API answers, in a form that two servers have in common: without the ends
- * of lives, which are held beside it, and with nodes in an order.
+ * A v2 API response normalized for comparison: child nodes are sorted, and expiration times and
+ * TTLs are masked and kept separately.
  *
- * @param text status, fields of the head, and body
- * @param expirations of nodes
- * @param ttls that are left, in seconds
+ * @param text the status, selected headers and body
+ * @param expirations the expiration times of the nodes
+ * @param ttls the remaining TTLs, in seconds
  */
 record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(2);
@@ -28,7 +28,7 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
     private static final Pattern INDEX = Pattern.compile("\"modifiedIndex\":(\\d+)");
     private static final String NODES = "\"nodes\":[";
 
-    /** Reads the rest of an answer. */
+    /** Reads the response to a request that was just sent. */
     static V2Response read(V2Request request, RawHttpConnection connection) throws IOException {
         RawHttpConnection.Head head = connection.readHead();
         String fields =
@@ -53,7 +53,7 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
         return Instant.parse(match.group(1));
     }
 
-    /** The index of the last change that it tells; 0 for none. */
+    /** Returns the first {@code modifiedIndex} in the response, or 0 if there is none. */
     long index() {
         Matcher index = INDEX.matcher(text);
         return index.find() ? Long.parseLong(index.group(1)) : 0;
@@ -78,7 +78,7 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
                 .mapToObj(i -> List.of(left.get(i), right.get(i)));
     }
 
-    /** Puts nodes in the order of their texts, on all levels. */
+    /** Sorts the child nodes by their JSON text, recursively. */
     private static String sorted(String json) {
         int start = json.indexOf(NODES);
         if (start < 0) return json;

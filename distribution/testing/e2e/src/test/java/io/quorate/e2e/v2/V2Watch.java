@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A client that waits for changes of the v2 API: for one, or for all until the last. */
+/** A v2 watch that waits for one event or, as a stream, for all events up to an end marker. */
 final class V2Watch implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 30;
 
@@ -18,9 +18,9 @@ final class V2Watch implements AutoCloseable {
     final String head;
 
     /**
-     * Begins to wait; on return the server has noticed.
+     * Starts the watch, and returns once the server has registered it.
      *
-     * @param endMarker text in the last event of a stream
+     * @param endMarker text that identifies the last event of a stream
      */
     V2Watch(Member member, V2Request request, String endMarker) throws IOException {
         connection = new RawHttpConnection(member.clientPort());
@@ -43,7 +43,7 @@ final class V2Watch implements AutoCloseable {
         }
     }
 
-    /** All that came. */
+    /** Waits for the watch to end and returns its events. */
     List<String> events() throws Exception {
         return received.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

@@ -27,19 +27,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One watch that is made again whenever its call ends, from the revision after the last that it was
- * told of, and a record of all of it. It takes a message from the connection only when it may, so
- * that one that is {@link Gate held} is a client that does not read.
+ * A watch that resumes after its last received revision whenever its stream ends, and records
+ * everything that it receives. It uses manual flow control, so closing its {@link Gate} simulates a
+ * client that stops reading.
  */
 final class ResumingWatcher implements Runnable {
     private static final long TIMEOUT_SECONDS = 120;
     private static final long PROGRESS_MILLIS = 100;
 
     /**
-     * What is watched.
+     * What to watch.
      *
-     * @param key and {@code end}: the range; an empty end is the key alone
-     * @param start 1 or more
+     * @param key the start of the range
+     * @param end the end of the range, or empty for a single key
+     * @param start the start revision; at least 1
      */
     record Spec(
             String name,
@@ -57,7 +58,7 @@ final class ResumingWatcher implements Runnable {
         }
     }
 
-    /** Holds readers back. Any thread. */
+    /** Pauses readers while it is closed. Thread-safe. */
     static final class Gate {
         private boolean open = true;
 
@@ -89,17 +90,17 @@ final class ResumingWatcher implements Runnable {
         return spec.name;
     }
 
-    /** Lets it end once it was told of all up to this revision. */
+    /** Makes the watcher stop once it has received everything up to this revision. */
     void stopAfter(long revision) {
         lastRevision = revision;
     }
 
-    /** The first revision that it was not told of. */
+    /** Returns the first revision that has not been received. */
     long nextRevision() {
         return nextRevision.get();
     }
 
-    /** Its calls, one after the other; to be read after its end. */
+    /** Returns the record of each stream, in order. Call it after the watcher has stopped. */
     List<Session> segments() {
         return segments;
     }
@@ -109,7 +110,7 @@ final class ResumingWatcher implements Runnable {
         try {
             while (nextRevision.get() <= lastRevision) runOneStream();
         } catch (InterruptedException e) {
-            // Its client is gone.
+            // Interrupted to simulate a client that disconnects.
         }
     }
 
@@ -167,7 +168,7 @@ final class ResumingWatcher implements Runnable {
         fragments.clear();
     }
 
-    /** A call whose messages stay in the connection until they are taken. */
+    /** A stream whose responses are requested one at a time. */
     private static final class ManualFlowStream
             implements ClientResponseObserver<WatchRequest, WatchResponse> {
         private final LinkedBlockingQueue<Optional<WatchResponse>> arrived =
@@ -181,7 +182,10 @@ final class ResumingWatcher implements Runnable {
             stream.disableAutoRequestWithInitial(0);
         }
 
-        /** The next message, empty when the call is over; asks for progress while none comes. */
+        /**
+         * Returns the next response, or empty if the stream has ended. Requests progress while it
+         * waits.
+         */
         Optional<WatchResponse> take() throws InterruptedException {
             if (!requested) requests.request(1);
             requested = true;
@@ -193,7 +197,9 @@ final class ResumingWatcher implements Runnable {
                     requested = false;
                     return message;
                 }
-                if (System.nanoTime() > deadline) throw new AssertionError("no message comes");
+                if (System.nanoTime() > deadline) {
+                    throw new AssertionError("timed out waiting for a response");
+                }
                 var progress = WatchProgressRequest.getDefaultInstance();
                 requests.onNext(WatchRequest.newBuilder().setProgressRequest(progress).build());
             }

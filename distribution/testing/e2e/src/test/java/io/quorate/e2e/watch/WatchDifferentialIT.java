@@ -31,8 +31,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The same watches over the same writes, at our server and at a real etcd: all messages equal,
- * field by field, but for the raft term. Random watches print their seed; {@code -Dseed=N} replays.
+ * Runs the same watches over the same writes on Quorate and etcd. All responses must be equal
+ * except for the Raft term. {@code -Dseed=N} replays the random watches.
  */
 final class WatchDifferentialIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
@@ -97,7 +97,7 @@ final class WatchDifferentialIT {
         return seen;
     }
 
-    /** Ids given and chosen, twice, canceled, unknown. */
+    /** Covers explicit, assigned, duplicate, canceled and unknown watch IDs. */
     private static List<String> watchIdCases(EtcdClient client) {
         try (WatchStream stream = new WatchStream(client)) {
             for (long id : new long[] {1, 0, 0, 2, 5, 0}) stream.create(key("x").setWatchId(id));
@@ -114,14 +114,14 @@ final class WatchDifferentialIT {
     private static List<String> watchHistory(
             EtcdClient client, WatchCreateRequest.Builder request, long revision) {
         try (WatchStream stream = new WatchStream(client).create(request)) {
-            // A real etcd may tell the progress of a watch before it tells that it was created.
+            // etcd may send a progress response before it acknowledges the creation.
             stream.await(WatchResponse::getCreated);
             stream.awaitProgress(revision);
             return print(stream);
         }
     }
 
-    /** From the write after the next. */
+    /** Starts a watch at the second write from now. */
     private static List<String> watchFutureRevision(EtcdClient client, long revision) {
         try (WatchStream stream =
                 new WatchStream(client).create(key("f").setStartRevision(revision + 2))) {
@@ -150,7 +150,10 @@ final class WatchDifferentialIT {
         assertEquals(seen.getFirst().size(), seen.getLast().size());
     }
 
-    /** What each watch saw: half of them watch while the writes are made, half see the past. */
+    /**
+     * Returns what each watch received. Half of them are live during the writes, and half replay
+     * history.
+     */
     private static List<String> runRandomWatches(EtcdClient client, long seed) {
         Random random = new Random(seed);
         List<WatchStream> streams = new ArrayList<>();
@@ -172,7 +175,7 @@ final class WatchDifferentialIT {
         List<String> seen = new ArrayList<>();
         for (WatchStream stream : streams.subList(WATCHES / 2, WATCHES)) {
             stream.awaitProgress(revision);
-            // The last two writes may come alone or with the past.
+            // Compare only the events, because the last two writes may be batched with the history.
             seen.add(stream.events().toString());
         }
         for (WatchStream stream : streams.subList(0, WATCHES / 2)) {

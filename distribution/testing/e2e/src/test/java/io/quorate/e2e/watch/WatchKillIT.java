@@ -31,9 +31,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Watches over SIGKILL and restart: each goes on from the revision after the last it saw. In the
- * end all its parts together are the whole history, event for event, with all acknowledged writes
- * in it, and no revision was ever split. {@code -Dkills=N} makes it longer; the seed is printed.
+ * Watches resume from their last revision across SIGKILL and restart. Together their responses must
+ * form the complete history, with every acknowledged write and no revision split across responses.
+ * {@code -Dkills=N} makes the run longer.
  */
 final class WatchKillIT {
     private static final int KILLS = Integer.getInteger("kills", 3);
@@ -69,7 +69,7 @@ final class WatchKillIT {
                     if (!write(client, kill + "/" + i)) break;
                 }
             }
-            // Not before the end of the kill, which would strike the next life.
+            // Wait for the kill to finish, or it could hit the restarted process.
             killer.join();
             member.kill();
             member.start();
@@ -81,14 +81,19 @@ final class WatchKillIT {
             List<Event> history = history(client);
             Set<String> values = new HashSet<>();
             for (Event event : history) values.add(event.getKv().getValue().toStringUtf8());
-            assertTrue(values.containsAll(acknowledged), "seed " + seed + ": a write is lost");
+            assertTrue(
+                    values.containsAll(acknowledged),
+                    "seed " + seed + ": an acknowledged write was lost");
             for (Resumer watcher : watchers) {
                 assertEquals(history, watcher.events, "seed " + seed);
             }
         }
     }
 
-    /** Two keys at once, so that half of a revision would show; false when it was not answered. */
+    /**
+     * Writes two keys in one transaction, so that a split revision is visible. Returns false if it
+     * was not acknowledged.
+     */
     private boolean write(EtcdClient client, String value) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (String key : List.of("k1", "k2")) {
@@ -116,7 +121,7 @@ final class WatchKillIT {
         }
     }
 
-    /** One watch, made again after each kill. */
+    /** A watch that resumes after each kill. */
     private final class Resumer implements Runnable {
         private final Member member;
         final List<Event> events = new ArrayList<>();

@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** One watch call to a server, and all that came on it. */
+/** A watch stream to a server that records all responses. */
 final class WatchStream implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 120;
 
     private final StreamObserver<WatchRequest> requests;
 
-    /** Guarded by this, as is the next. */
+    /** Guarded by this, as is the following field. */
     private final List<WatchResponse> received = new ArrayList<>();
 
     private Throwable closeCause;
@@ -47,7 +47,7 @@ final class WatchStream implements AutoCloseable {
                                     public void onCompleted() {
                                         onClosed(
                                                 new IllegalStateException(
-                                                        "the server ended the call"));
+                                                        "the server closed the stream"));
                                     }
                                 });
     }
@@ -89,12 +89,12 @@ final class WatchStream implements AutoCloseable {
         return List.copyOf(received);
     }
 
-    /** Whether the call is over. */
+    /** Returns whether the stream is closed. */
     synchronized boolean isClosed() {
         return closeCause != null;
     }
 
-    /** Waits for a message of this kind; false when the call ends before. */
+    /** Waits for a matching response. Returns false if the stream closes first. */
     synchronized boolean await(Predicate<WatchResponse> predicate) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         try {
@@ -102,7 +102,7 @@ final class WatchStream implements AutoCloseable {
                 if (closeCause != null) return false;
                 long remaining = deadline - System.nanoTime();
                 if (remaining <= 0) {
-                    throw new AssertionError("not among " + received.size() + " messages");
+                    throw new AssertionError("no match among " + received.size() + " responses");
                 }
                 TimeUnit.NANOSECONDS.timedWait(this, remaining);
             }
@@ -113,13 +113,13 @@ final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Waits until the server says that it has told all up to a revision, or ends the watch. A
-     * server that is not that far does not answer, so it is asked again and again.
+     * Waits until the server reports progress up to a revision or cancels the watch. The request is
+     * repeated, because a server that is still catching up ignores it.
      */
     void awaitProgress(long revision) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!reached(revision)) {
-            if (isClosed()) throw new AssertionError("the call ended", closeCause);
+            if (isClosed()) throw new AssertionError("the stream closed", closeCause);
             if (System.nanoTime() > deadline) throw new AssertionError("no progress");
             requestProgress();
             pause();
@@ -146,13 +146,13 @@ final class WatchStream implements AutoCloseable {
         return message.getWatchId() == -1 && !message.getCreated();
     }
 
-    /** All events, in the order in which they came. */
+    /** Returns all events in arrival order. */
     List<Event> events() {
         return received().stream().flatMap(message -> message.getEventsList().stream()).toList();
     }
 
     @Override
     public void close() {
-        if (!isClosed()) requests.onError(new IllegalStateException("the test has seen enough"));
+        if (!isClosed()) requests.onError(new IllegalStateException("closed by the test"));
     }
 }

@@ -48,14 +48,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * The guarantees of watches under load, on a process that is killed and started again: many
- * writers, readers that keep up beside readers that do not read for a whole life of the member,
- * with filters, fragments, previous values, starts in the future and bookmarks all the time.
+ * Tests the watch guarantees under load on a member that is killed and restarted. Many writers run
+ * while some watchers keep up and others stop reading for a whole incarnation, using filters,
+ * fragments, previous values, future start revisions and progress notifications.
  *
- * <p>What was written is what a new watch tells in the end, in which every acknowledged write has
- * to be with its revision; by that {@link WatchValidator} judges what each reader was told. {@code
- * -Dkills=N}, {@code -Dwrites=N} (of each writer in a life) and {@code -Dwatchers=N} make it
- * longer; the seed is printed.
+ * <p>The reference history comes from a new watch at the end and must contain every acknowledged
+ * write at its revision. {@link WatchValidator} checks each watcher against it. {@code -Dkills=N},
+ * {@code -Dwrites=N} (per writer and incarnation) and {@code -Dwatchers=N} make the run longer.
  */
 @Timeout(900)
 final class WatchStressIT {
@@ -65,7 +64,7 @@ final class WatchStressIT {
     private static final int WRITERS = 8;
     private static final int KEYS = 20;
 
-    /** So that the events of a life are more than connections and queues hold. */
+    /** Makes the events of one incarnation exceed the connection buffers and server queues. */
     private static final String PADDING = "x".repeat(2048);
 
     @RegisterExtension final Members members = Members.perTest();
@@ -105,7 +104,7 @@ final class WatchStressIT {
                 member.kill();
                 member.start();
             }
-            // Watchers that read get all of it while the others do not.
+            // Fast watchers must receive everything while the slow ones are stalled.
             long lastRevision = writeMarker(member, "life/" + incarnation);
             for (ResumingWatcher watcher : fast) awaitNext(watcher, lastRevision, member);
             for (ResumingWatcher watcher : slow) assertTrue(watcher.nextRevision() <= lastRevision);
@@ -143,7 +142,7 @@ final class WatchStressIT {
         return Stream.concat(fast.stream(), slow.stream()).toList();
     }
 
-    /** One life of the member, which ends in the middle of it if it is to. */
+    /** Runs the writers for one incarnation, optionally killing the member partway through. */
     private void write(Member member, int incarnation, Random random, boolean kill)
             throws Exception {
         int killAt = kill ? 1 + random.nextInt(WRITERS * WRITES / 2) : -1;
@@ -168,12 +167,12 @@ final class WatchStressIT {
                                         }
                                     }
                                 } catch (StatusRuntimeException e) {
-                                    // The member was killed; perhaps this one was written.
+                                    // The member was killed; this write's outcome is unknown.
                                 }
                             }));
         }
         for (Thread writer : writers) writer.join();
-        // Or it would strike the next life.
+        // Wait for the kill to finish, or it could hit the restarted process.
         if (kill) killer.join();
         if (!kill) assertEquals(WRITERS * WRITES, acknowledgements.get(), member::diagnostics);
     }
@@ -194,7 +193,8 @@ final class WatchStressIT {
                 acknowledge(response.getHeader().getRevision(), new Change(key, null));
             }
         } else {
-            // Two keys at once, one of which others write too: half of a revision would show.
+            // Two keys in one revision, one of them shared between writers, so that a split
+            // revision is visible.
             String shared = "k/shared/" + random.nextInt(KEYS);
             TxnRequest txn =
                     TxnRequest.newBuilder()
@@ -219,7 +219,7 @@ final class WatchStressIT {
         acknowledged.put(revision, List.of(changes));
     }
 
-    /** Writes once more; its revision. */
+    /** Writes a marker key and returns its revision. */
     private long writeMarker(Member member, String value) {
         try (EtcdClient client = new EtcdClient(member)) {
             var response = client.kvBlocking.withWaitForReady().put(put("k/last", value));
@@ -235,7 +235,7 @@ final class WatchStressIT {
                 () -> watcher.name() + " is at " + watcher.nextRevision() + member.diagnostics());
     }
 
-    /** All revisions, as a new watch tells them. */
+    /** Returns all revisions as a new watch reports them. */
     private static Map<Long, List<Change>> history(Member member, long lastRevision) {
         Map<Long, List<Change>> history = new TreeMap<>();
         try (EtcdClient client = new EtcdClient(member);
@@ -256,9 +256,12 @@ final class WatchStressIT {
 
     private void verify(Map<Long, List<Change>> history, long lastRevision, long seed) {
         acknowledged.forEach((revision, changes) ->
-                assertEquals(changes, history.get(revision), "lost, seed " + seed));
+                assertEquals(
+                        changes,
+                        history.get(revision),
+                        "an acknowledged write was lost; seed " + seed));
         System.out.printf(
-                "%d revisions, %d of them acknowledged, told to %d readers over %d lives%n",
+                "%d revisions, %d acknowledged, delivered to %d watchers over %d incarnations%n",
                 history.size(), acknowledged.size(), allWatchers().size(), KILLS + 1);
         for (ResumingWatcher watcher : allWatchers()) {
             WatchValidator validator = new WatchValidator();
@@ -311,7 +314,7 @@ final class WatchStressIT {
         }
     }
 
-    /** {@code -Dwatchers=100000} for more. */
+    /** {@code -Dwatchers=100000} runs a larger variant. */
     @Test
     @Tag("T28")
     @Tag("ME-31")
@@ -325,7 +328,7 @@ final class WatchStressIT {
             for (int i = 0; i < streamCount; i++) {
                 WatchStream stream = new WatchStream(client);
                 streams.add(stream);
-                // Half of them on one key, the others on a key of their own.
+                // Half of the watches share one key, and the rest each have their own.
                 for (int n = 0; n < WATCHERS / streamCount; n++) {
                     WatchCreateRequest.Builder request =
                             n % 2 == 0 ? key("hot") : key("own/" + i + "/" + n);
@@ -370,13 +373,13 @@ final class WatchStressIT {
         long threads = count(member, "task");
         for (int round = 0; round < 5; round++) abandon(member, 100);
         awaitNoWatchStreams(member);
-        // The last sockets and threads go a little after their calls.
+        // Polls, because sockets and threads are released shortly after their streams.
         Cluster.await(() -> count(member, "fd") <= files + 5, member::diagnostics);
         Cluster.await(() -> count(member, "task") <= threads + 10, member::diagnostics);
         assertFalse(member.log().contains("\"level\":\"error\""), member::diagnostics);
     }
 
-    /** Watches, leases kept alive and a reader that never reads, whose process just ends. */
+    /** Opens watch streams and then closes the connections without canceling them. */
     private static void abandon(Member member, int streamCount) throws InterruptedException {
         EtcdClient client = new EtcdClient(member);
         for (int i = 0; i < streamCount; i++) {

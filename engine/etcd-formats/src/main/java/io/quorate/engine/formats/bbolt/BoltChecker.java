@@ -1,15 +1,17 @@
 package io.quorate.engine.formats.bbolt;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.BitSet;
 
-/** Reads every page of a file once; see {@link BoltFile#check}. */
+/** Checks the structure of a bbolt file by reading every page once; see {@link BoltFile#check}. */
 final class BoltChecker {
     private static final int MAX_DEPTH = 64;
 
     private final BoltFile file;
     private final BitSet visited = new BitSet();
-    private byte[] lastKey;
+    private byte @Nullable [] lastKey;
 
     BoltChecker(BoltFile file) {
         this.file = file;
@@ -25,18 +27,19 @@ final class BoltChecker {
         checkFreelist(file.freelistPage());
         int unreachable = visited.nextClearBit(0);
         if (unreachable < file.pages()) {
-            throw file.corruptFile("has page " + unreachable + " neither in use nor free");
+            throw file.corruptFile(
+                    "has page " + unreachable + ", which is neither reachable nor free");
         }
     }
 
-    /** The tree of the buckets, and each of them. */
+    /** Checks a page of the root bucket's tree and all buckets below it. */
     private void checkBuckets(long id, int depth) {
         PageView page = visit(id, depth);
         for (int i = 0; i < page.count(); i++) {
             if (!page.isLeaf()) {
                 checkBuckets(page.child(i), depth + 1);
             } else if (!page.isBucket(i)) {
-                throw page.corrupt("has a value in the place of a bucket");
+                throw page.corrupt("has a value where a bucket is expected");
             } else {
                 checkBucket(page.value(i));
             }
@@ -67,9 +70,9 @@ final class BoltChecker {
     }
 
     private void checkLeaf(PageView page) {
-        if (!page.isLeaf()) throw page.corrupt("is a branch in the place of a leaf");
+        if (!page.isLeaf()) throw page.corrupt("is a branch page where a leaf is expected");
         for (int i = 0; i < page.count(); i++) {
-            if (page.isBucket(i)) throw page.corrupt("has a bucket in a bucket");
+            if (page.isBucket(i)) throw page.corrupt("has a nested bucket");
             byte[] key = page.key(i);
             if (lastKey != null && Arrays.compareUnsigned(lastKey, key) >= 0) {
                 throw page.corrupt("has keys out of order");
@@ -80,7 +83,7 @@ final class BoltChecker {
     }
 
     private PageView visit(long id, int depth) {
-        if (depth > MAX_DEPTH) throw file.corruptFile("has a circle of pages at page " + id);
+        if (depth > MAX_DEPTH) throw file.corruptFile("has a page cycle at page " + id);
         byte[] page = file.readPage(id);
         markVisited(id, BoltFile.overflow(page));
         return new PageView(page, 0, file.path() + ": page " + id);
@@ -90,7 +93,7 @@ final class BoltChecker {
         int end = (int) (id + overflow + 1);
         int duplicate = visited.nextSetBit((int) id);
         if (duplicate >= 0 && duplicate < end) {
-            throw file.corruptFile("has page " + duplicate + " in use in two places");
+            throw file.corruptFile("has multiple references to page " + duplicate);
         }
         visited.set((int) id, end);
     }
@@ -98,7 +101,7 @@ final class BoltChecker {
     private void checkFreelist(long id) {
         byte[] page = file.readPage(id);
         if (BoltFormat.u16(page, 8) != BoltFormat.FREELIST) {
-            throw file.corruptFile("has page " + id + " in the place of its freelist");
+            throw file.corruptFile("has an invalid freelist page " + id);
         }
         markVisited(id, BoltFile.overflow(page));
         long count = BoltFormat.u16(page, 10);
@@ -108,14 +111,14 @@ final class BoltChecker {
             offset += Long.BYTES;
         }
         if (count < 0 || count > (page.length - offset) / Long.BYTES) {
-            throw file.corruptFile("has a freelist longer than its page");
+            throw file.corruptFile("has a freelist that exceeds its page");
         }
         for (int i = 0; i < count; i++) markFree(BoltFormat.u64(page, offset + i * Long.BYTES));
     }
 
     private void markFree(long id) {
         if (id < 2 || id >= file.pages()) {
-            throw file.corruptFile("has page " + id + " on its freelist, beyond its end");
+            throw file.corruptFile("has out-of-range page " + id + " on its freelist");
         }
         markVisited(id, 0);
     }

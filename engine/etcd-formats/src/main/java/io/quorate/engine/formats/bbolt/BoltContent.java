@@ -2,20 +2,26 @@ package io.quorate.engine.formats.bbolt;
 
 import java.io.IOException;
 
-/** Buckets with their keys and values. Feeding twice must give the same twice. */
+/**
+ * The buckets, keys and values of a bbolt file. {@link BoltWriter} reads the content twice, and it
+ * must be identical both times.
+ */
 @FunctionalInterface
 public interface BoltContent {
+    /** Passes all buckets and their entries to the sink, in order. */
     void writeTo(Sink sink) throws IOException;
 
-    /** Takes buckets in ascending order of name, and in each its keys in ascending order. */
+    /**
+     * Receives buckets in ascending order of name, and the keys of each bucket in ascending order.
+     */
     interface Sink {
-        /** The next keys belong to this bucket. */
+        /** Starts a bucket, to which the following entries belong. */
         void beginBucket(byte[] name) throws IOException;
 
         /**
-         * The arrays are read until the next calls are made, and must not change.
+         * Adds an entry. The arrays may be retained after the call, and must not be modified.
          *
-         * @param key not empty
+         * @param key must not be empty
          */
         void put(byte[] key, byte[] value) throws IOException;
     }

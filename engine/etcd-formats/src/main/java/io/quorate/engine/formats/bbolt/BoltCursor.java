@@ -2,28 +2,33 @@ package io.quorate.engine.formats.bbolt;
 
 import io.quorate.spi.storage.Cursor;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 
-/** A walk over the keys of one bucket, ascending. One page of each level is in the heap. */
+/**
+ * An ascending cursor over the keys of one bucket. It holds one page per tree level in memory. Not
+ * thread-safe.
+ */
 public final class BoltCursor implements Cursor {
-    /** More than any tree has; less than a circle of pages. */
+    /** Deeper than any valid tree; exceeding it indicates a page cycle. */
     private static final int MAX_DEPTH = 64;
 
     private final BoltFile file;
     private final boolean expectBuckets;
-    private final byte[] toExclusive;
+    private final byte @Nullable [] toExclusive;
     private final Deque<Frame> path = new ArrayDeque<>();
-    private byte[] key;
-    private PageView leaf;
+    private byte @Nullable [] key;
+    private @Nullable PageView leaf;
     private int index;
     private long pagesRead;
 
     /**
-     * @param expectBuckets whether the values must be buckets; else none may be
-     * @param from first key, or null
-     * @param toExclusive end, or null
+     * @param expectBuckets whether all values must be buckets; otherwise none may be
+     * @param from the first key, or null
+     * @param toExclusive the exclusive upper bound, or null
      */
     BoltCursor(
             BoltFile file, PageView root, boolean expectBuckets, byte[] from, byte[] toExclusive) {
@@ -39,7 +44,7 @@ public final class BoltCursor implements Cursor {
         this.toExclusive = null;
     }
 
-    /** A walk over nothing. */
+    /** Returns a cursor without entries. */
     static BoltCursor empty(BoltFile file) {
         return new BoltCursor(file);
     }
@@ -51,8 +56,8 @@ public final class BoltCursor implements Cursor {
         if (leaf.isBucket(index) != expectBuckets) {
             throw leaf.corrupt(
                     expectBuckets
-                            ? "has a value in the place of a bucket"
-                            : "has a bucket in a bucket");
+                            ? "has a value where a bucket is expected"
+                            : "has a nested bucket");
         }
         byte[] candidate = leaf.key(index);
         if (key != null && Arrays.compareUnsigned(key, candidate) >= 0) {
@@ -95,26 +100,32 @@ public final class BoltCursor implements Cursor {
     }
 
     /**
-     * Goes down to the leaf that holds the first key at or after {@code from}, or the one before.
+     * Descends to the leaf that contains the first key at or after {@code from}, or to the leaf
+     * before it.
      */
-    private void descend(PageView page, byte[] from) {
+    private void descend(PageView page, byte @Nullable [] from) {
         while (!page.isLeaf()) {
             int child = from == null ? 0 : Math.max(0, upperBound(page, from) - 1);
             path.push(new Frame(page, child));
-            if (path.size() > MAX_DEPTH) throw page.corrupt("is part of a circle");
+            if (path.size() > MAX_DEPTH) throw page.corrupt("is part of a page cycle");
             page = child(page, child);
         }
         leaf = page;
         index = (from == null ? 0 : lowerBound(page, from)) - 1;
     }
 
-    /** Branches that share empty leaves would otherwise make a walk take exponential time. */
+    /**
+     * Reads a child page. The total number of pages read is limited, because branches that share
+     * empty leaves could otherwise make a scan take exponential time.
+     */
     private PageView child(PageView branch, int element) {
-        if (++pagesRead > file.pages()) throw branch.corrupt("leads to a page more than once");
+        if (++pagesRead > file.pages()) {
+            throw branch.corrupt("refers to a page that was already visited");
+        }
         return file.page(branch.child(element));
     }
 
-    /** The first element whose key is above the key. */
+    /** Returns the index of the first element whose key is greater than {@code key}. */
     private static int upperBound(PageView page, byte[] key) {
         int low = 0;
         int high = page.count();
@@ -126,7 +137,7 @@ public final class BoltCursor implements Cursor {
         return low;
     }
 
-    /** The first element whose key is not below the key. */
+    /** Returns the index of the first element whose key is not less than {@code key}. */
     private static int lowerBound(PageView page, byte[] key) {
         int low = 0;
         int high = page.count();

@@ -22,19 +22,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A bbolt file, read page by page: {@code member/snap/db} of an etcd, or a snapshot, which is the
- * same with the SHA-256 of all its bytes behind it (MA-16). It is never written to.
+ * A read-only bbolt file: etcd's {@code member/snap/db}, or a snapshot, which is the same file with
+ * its SHA-256 digest appended. Pages are read on demand. Thread-safe.
  *
- * <p>Any thread reads. What is wrong with the file is told by {@link
- * StorageException.IncompatibleFormatException} (it is not such a file) and {@link
- * StorageException.CorruptionException} (it was one), with its name, the place and the next step; a
- * disk that does not answer by {@link UncheckedIOException}.
+ * <p>A file in another format causes a {@link StorageException.IncompatibleFormatException}, and a
+ * corrupt bbolt file a {@link StorageException.CorruptionException}. Both name the file, the
+ * location and the next step. I/O errors are thrown as {@link UncheckedIOException}.
  */
 public final class BoltFile implements AutoCloseable {
-    /** Length of the digest behind a snapshot. */
+    /** Length of the digest at the end of a snapshot. */
     public static final int DIGEST_BYTES = 32;
 
-    /** A file with a digest has this many bytes more than a multiple of the smallest page. */
+    /** A file has a digest if its size modulo the minimum page size equals the digest length. */
     private static final int DIGEST_MODULUS = 512;
 
     private static final int DIGEST_BUFFER_BYTES = 1 << 20;
@@ -53,7 +52,7 @@ public final class BoltFile implements AutoCloseable {
         this.meta = readNewestMetaPage();
         if (meta.pages > contentBytes() / meta.pageBytes) {
             throw corruptFile(
-                    "is truncated: it has %d bytes, but its %d pages of %d bytes take %d"
+                    "is truncated: it has %d bytes, but its %d pages of %d bytes need %d"
                             .formatted(
                                     contentBytes(),
                                     meta.pages,
@@ -63,12 +62,11 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /**
-     * Opens a file and looks at its meta pages.
+     * Opens a file and validates its meta pages.
      *
-     * @throws IOException for a file that cannot be read
-     * @throws StorageException.IncompatibleFormatException for one that is not of bbolt
-     * @throws StorageException.CorruptionException for one that is truncated, or without a valid
-     *     meta page
+     * @throws IOException if the file cannot be read
+     * @throws StorageException.IncompatibleFormatException if it is not a bbolt file
+     * @throws StorageException.CorruptionException if it is truncated or has no valid meta page
      */
     public static BoltFile open(Path path) throws IOException {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
@@ -84,18 +82,20 @@ public final class BoltFile implements AutoCloseable {
         return path;
     }
 
-    /** Size of the pages in use, in bytes. */
+    /** Returns the total size of the allocated pages in bytes. */
     public long bytes() {
         return meta.pages * meta.pageBytes;
     }
 
-    /** The digest that the file brings; empty for a copy of a data file, which has none. */
+    /** Returns the digest stored at the end of the file, or empty for a plain database file. */
     public Optional<byte[]> digest() {
         if (!hasDigest) return Optional.empty();
         return Optional.of(read(size - DIGEST_BYTES, DIGEST_BYTES));
     }
 
-    /** The SHA-256 of the file without its digest. Reads all of it. */
+    /**
+     * Computes the SHA-256 digest of the file, excluding any stored digest. Reads the whole file.
+     */
     public byte[] computeDigest() {
         MessageDigest sha = sha256();
         ByteBuffer chunk = ByteBuffer.allocate(DIGEST_BUFFER_BYTES);
@@ -107,7 +107,7 @@ public final class BoltFile implements AutoCloseable {
         return sha.digest();
     }
 
-    /** A SHA-256 that has seen nothing yet. */
+    /** Returns a new SHA-256 {@link MessageDigest}. */
     public static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
@@ -116,7 +116,7 @@ public final class BoltFile implements AutoCloseable {
         }
     }
 
-    /** Names of the buckets, ascending. */
+    /** Returns the bucket names in ascending order. */
     public List<byte[]> buckets() {
         List<byte[]> names = new ArrayList<>();
         BoltCursor cursor = new BoltCursor(this, page(meta.root), true, null, null);
@@ -125,8 +125,8 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /**
-     * Walks the keys of a bucket in [from, toExclusive), ascending; a null bound is open. A bucket
-     * that is not there has none.
+     * Returns an ascending cursor over the keys of a bucket in [from, toExclusive). A null bound
+     * means unbounded. A missing bucket is treated as empty.
      */
     public BoltCursor cursor(byte[] bucket, byte[] from, byte[] toExclusive) {
         BoltCursor buckets = new BoltCursor(this, page(meta.root), true, bucket, null);
@@ -137,10 +137,10 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /**
-     * Reads all pages in use and checks that each is reached once or free, and that all keys are in
-     * order.
+     * Checks that every page is either reachable exactly once or free, and that all keys are in
+     * order. Reads all reachable pages.
      *
-     * @throws StorageException.CorruptionException for the first thing that is wrong
+     * @throws StorageException.CorruptionException at the first violation
      */
     public void check() {
         new BoltChecker(this).run();
@@ -155,7 +155,7 @@ public final class BoltFile implements AutoCloseable {
         }
     }
 
-    // ---- for cursors and the check
+    // ---- page access for BoltCursor and BoltChecker ----
 
     long rootPage() {
         return meta.root;
@@ -169,44 +169,48 @@ public final class BoltFile implements AutoCloseable {
         return meta.pages;
     }
 
-    /** The first page of a bucket, which stands in its value when it is a small one. */
+    /** Returns the root page of a bucket. An inline bucket stores that page in its value. */
     PageView root(byte[] bucketValue) {
         if (bucketValue.length < BUCKET_BYTES) throw corruptFile("has a bucket without a root");
         long root = BoltFormat.u64(bucketValue, 0);
         return root == 0
-                ? new PageView(bucketValue, BUCKET_BYTES, path + ": the page of a small bucket")
+                ? new PageView(bucketValue, BUCKET_BYTES, path + ": the page of an inline bucket")
                 : page(root);
     }
 
-    /** A branch or leaf page. */
+    /** Reads a branch or leaf page. */
     PageView page(long id) {
         return new PageView(readPage(id), 0, path + ": page " + id);
     }
 
-    /** A page with all that overflows it. */
+    /** Reads a page together with its overflow pages. */
     byte[] readPage(long id) {
         if (id < 2 || id >= meta.pages) {
-            throw corruptFile("refers to page " + id + ", but its pages end at " + meta.pages);
+            throw corruptFile("refers to page " + id + ", but has only " + meta.pages + " pages");
         }
         byte[] page = read(id * meta.pageBytes, meta.pageBytes);
         if (BoltFormat.u64(page, 0) != id) {
             throw corruptFile(
-                    "has page " + BoltFormat.u64(page, 0) + " in the place of page " + id);
+                    "has page " + BoltFormat.u64(page, 0) + " at the position of page " + id);
         }
         long overflow = overflow(page);
         if (overflow == 0) return page;
         if (overflow >= meta.pages - id) {
-            throw corruptFile("has page " + id + " reaching beyond its end");
+            throw corruptFile("has page " + id + ", which overflows past the end of the file");
         }
         long bytes = (overflow + 1) * meta.pageBytes;
         if (bytes > Integer.MAX_VALUE - HEADER_BYTES) {
             throw corruptFile(
-                    "has page " + id + " of " + bytes + " bytes, more than a value may have");
+                    "has page "
+                            + id
+                            + " of "
+                            + bytes
+                            + " bytes, which exceeds the maximum value size");
         }
         return read(id * meta.pageBytes, (int) bytes);
     }
 
-    /** Pages that a page takes beyond its first. */
+    /** Returns the number of overflow pages that follow a page. */
     static long overflow(byte[] page) {
         return BoltFormat.u32(page, 12) & 0xFFFF_FFFFL;
     }
@@ -217,7 +221,7 @@ public final class BoltFile implements AutoCloseable {
 
     static StorageException.CorruptionException corrupt(String problem) {
         return new StorageException.CorruptionException(
-                problem + "; take another copy of the snapshot, or a new snapshot", null);
+                problem + "; use another copy of the snapshot, or take a new snapshot", null);
     }
 
     private byte[] read(long offset, int bytes) {
@@ -230,7 +234,7 @@ public final class BoltFile implements AutoCloseable {
         try {
             while (buffer.hasRemaining()) {
                 if (channel.read(buffer, offset + buffer.position()) < 0) {
-                    throw corruptFile("was truncated while it was read");
+                    throw corruptFile("was truncated while it was being read");
                 }
             }
         } catch (IOException e) {
@@ -242,11 +246,14 @@ public final class BoltFile implements AutoCloseable {
         return hasDigest ? size - DIGEST_BYTES : size;
     }
 
-    // ---- meta pages
+    // ---- meta pages ----
 
-    /** The size of a page stands in the meta page; when the first is bad, it is to be guessed. */
+    /**
+     * Returns the valid meta page with the highest transaction ID. The page size is stored in the
+     * meta page, so if the first one is invalid, all page sizes are tried to locate the second.
+     */
     private MetaPage readNewestMetaPage() throws IOException {
-        if (size < 2 * MIN_PAGE_BYTES) throw notBoltFile("has " + size + " bytes only");
+        if (size < 2 * MIN_PAGE_BYTES) throw notBoltFile("has only " + size + " bytes");
         Optional<MetaPage> first = readMetaPage(0);
         Optional<MetaPage> newest = first;
         if (first.isPresent()) {
@@ -271,13 +278,13 @@ public final class BoltFile implements AutoCloseable {
         if (BoltFormat.u64(page, end) != BoltFormat.fnv(page, 0, end)) return Optional.empty();
         int version = BoltFormat.u32(page, 4);
         if (version != BoltFormat.VERSION) {
-            throw notBoltFile("is of version " + version + ", not " + BoltFormat.VERSION);
+            throw notBoltFile("has format version " + version + ", expected " + BoltFormat.VERSION);
         }
         int pageBytes = BoltFormat.u32(page, 8);
         if (pageBytes < MIN_PAGE_BYTES
                 || pageBytes > MAX_PAGE_BYTES
                 || Integer.bitCount(pageBytes) != 1) {
-            throw corruptFile("has pages of " + pageBytes + " bytes");
+            throw corruptFile("has an invalid page size of " + pageBytes + " bytes");
         }
         return Optional.of(
                 new MetaPage(
@@ -288,7 +295,7 @@ public final class BoltFile implements AutoCloseable {
                         BoltFormat.u64(page, 48)));
     }
 
-    /** Whether the magic stands where it must, whatever else is wrong. */
+    /** Returns whether the magic number is present at any possible meta page position. */
     private boolean looksLikeBolt() {
         for (int offset = 0;
                 offset <= MAX_PAGE_BYTES;
@@ -306,7 +313,7 @@ public final class BoltFile implements AutoCloseable {
                 path
                         + " is not a bbolt file: it "
                         + problem
-                        + "; give a file that \"etcdctl snapshot save\" wrote");
+                        + "; specify a file written by \"etcdctl snapshot save\"");
     }
 
     private record MetaPage(

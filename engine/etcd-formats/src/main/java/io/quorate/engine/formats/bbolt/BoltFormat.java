@@ -5,19 +5,19 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The layout of a bbolt file, version 2, as a little-endian machine writes it.
+ * The bbolt file format, version 2, as written on a little-endian machine.
  *
  * <pre>
- *   page     id u64 | flags u16 | count u16 | overflow u32 | elements | keys and values
- *   branch   element: position of the key, from the element u32 | key size u32 | page id u64
- *   leaf     element: flags u32 | position of the key u32 | key size u32 | value size u32
- *   meta     magic u32 | version u32 | page size u32 | flags u32 | root page u64 | sequence u64 |
- *            freelist page u64 | pages in use u64 | transaction u64 | FNV-1a of these 56 bytes u64
- *   bucket   a leaf value: root page u64 | sequence u64; root page 0: the page itself follows
+ * page     id u64 | flags u16 | count u16 | overflow u32 | elements | keys and values
+ * branch   element: key offset from the element u32 | key size u32 | page id u64
+ * leaf     element: flags u32 | key offset u32 | key size u32 | value size u32
+ * meta     magic u32 | version u32 | page size u32 | flags u32 | root page u64 | sequence u64 |
+ *          freelist page u64 | page count u64 | transaction u64 | FNV-1a of these 56 bytes u64
+ * bucket   a leaf value: root page u64 | sequence u64; if root page is 0, the page follows inline
  * </pre>
  *
- * A page with overflow {@code n} goes on over the next {@code n} pages. Pages 0 and 1 are meta
- * pages; the valid one with the later transaction counts.
+ * <p>A page with overflow {@code n} extends over the next {@code n} pages. Pages 0 and 1 are meta
+ * pages; the valid one with the higher transaction ID is current.
  */
 final class BoltFormat {
     static final int PAGE_BYTES = 4096;
@@ -40,10 +40,10 @@ final class BoltFormat {
     static final int MAGIC = 0xED0CDAED;
     static final int VERSION = 2;
 
-    /** Freelist page of a file that keeps none. */
+    /** The freelist page ID of a file that does not persist its freelist. */
     static final long NO_FREELIST = -1;
 
-    /** Count of a freelist page whose true count stands in its first element. */
+    /** In a freelist page, indicates that the actual count is stored in the first element. */
     static final int COUNT_OVERFLOW = 0xFFFF;
 
     private static final VarHandle U16 = view(short[].class);
@@ -87,7 +87,7 @@ final class BoltFormat {
         u32(bytes, offset + 12, overflow);
     }
 
-    /** FNV-1a, 64 bits. */
+    /** Returns the 64-bit FNV-1a hash of a byte range. */
     static long fnv(byte[] bytes, int from, int to) {
         long hash = 0xcbf29ce484222325L;
         for (int i = from; i < to; i++) hash = (hash ^ bytes[i] & 0xFF) * 0x100000001b3L;

@@ -13,10 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A snapshot file as a state that is read only, so that whatever reads a state, such as the hash of
- * the keys, reads a file. Values are read from the file each time they are asked for.
+ * A read-only {@link StateStore} over a snapshot file, which lets code that reads a state, such as
+ * the key hash, work on a file. Values are not cached.
  *
- * <p>What would change it throws {@link UnsupportedOperationException}; so does a walk downwards.
+ * <p>Mutating methods and descending cursors throw {@link UnsupportedOperationException}.
  */
 public final class BoltStateStore implements StateStore {
     private static final byte[] INDEX = utf8("consistent_index");
@@ -27,7 +27,8 @@ public final class BoltStateStore implements StateStore {
     private final LogPosition applied;
 
     /**
-     * @param file stays the caller's to close, after this
+     * Creates a store over a file. The caller keeps ownership of the file, and closes it after this
+     * store.
      */
     public BoltStateStore(BoltFile file) {
         this.file = file;
@@ -73,7 +74,7 @@ public final class BoltStateStore implements StateStore {
     }
 
     private UnsupportedOperationException readOnly() {
-        return new UnsupportedOperationException(file.path() + " is only read");
+        return new UnsupportedOperationException(file.path() + " is read-only");
     }
 
     @Override
@@ -112,7 +113,9 @@ public final class BoltStateStore implements StateStore {
         @Override
         public Cursor cursor(
                 Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
-            if (descending) throw new UnsupportedOperationException("a walk downwards");
+            if (descending) {
+                throw new UnsupportedOperationException("descending cursors are not supported");
+            }
             return file.cursor(utf8(keyspace.name()), from, toExclusive);
         }
 

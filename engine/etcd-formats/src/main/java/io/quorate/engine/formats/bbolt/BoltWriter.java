@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Writes a bbolt file of any size in memory for a few pages. The pages at the beginning of the file
- * name its end, and a sender must tell the size before the first byte, so the content is fed twice:
- * once to lay it out, once to write it.
- *
- * <p>Used by one thread at a time.
+ * Writes a bbolt file of any size while buffering only a few pages. The meta pages at the start of
+ * the file refer to its end, and a sender must announce the size up front, so the content is read
+ * twice: once to compute the layout and once to write it. Not thread-safe.
  */
 public final class BoltWriter {
     private final BoltContent content;
@@ -22,9 +20,9 @@ public final class BoltWriter {
     }
 
     /**
-     * Feeds the content for the first time.
+     * Computes the layout of the file in a first pass over the content.
      *
-     * @throws IllegalArgumentException for keys or buckets out of order, or empty
+     * @throws IllegalArgumentException if a key or bucket name is empty or out of order
      */
     public static BoltWriter plan(BoltContent content) throws IOException {
         PageSink pages = new PageSink.Counting();
@@ -34,15 +32,15 @@ public final class BoltWriter {
         return new BoltWriter(content, root, pages.count());
     }
 
-    /** Size of the file, a multiple of the page size. */
+    /** Returns the size of the file in bytes, a multiple of the page size. */
     public long bytes() {
         return pages * BoltFormat.PAGE_BYTES;
     }
 
     /**
-     * Feeds the content again and writes the file, in pieces of whole pages.
+     * Writes the file in a second pass over the content. Each write consists of whole pages.
      *
-     * @throws IllegalStateException when it was not the same as the first time
+     * @throws IllegalStateException if the content differs from the first pass
      */
     public void writeTo(OutputStream out) throws IOException {
         PageSink written = new StreamingPageSink(out, root, pages);
@@ -50,11 +48,11 @@ public final class BoltWriter {
         content.writeTo(layout);
         if (layout.finish() != root || written.count() != pages) {
             throw new IllegalStateException(
-                    "the content has changed: "
+                    "the content changed between passes: "
                             + written.count()
                             + " pages instead of "
                             + pages
-                            + "; feed it from one view");
+                            + "; read it from a single view");
         }
     }
 }

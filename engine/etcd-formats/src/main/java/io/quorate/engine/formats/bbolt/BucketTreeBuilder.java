@@ -11,15 +11,16 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The B+tree of one bucket, built from keys that come in order. A page is handed on as soon as it
- * is full, so no more than one page of each level is in the heap.
+ * Bulk-loads the B+ tree of one bucket from sorted keys. Each page is emitted as soon as it is
+ * full, so only one page per level is held in memory.
  */
 final class BucketTreeBuilder {
-    /** bbolt leaves room for later writes too. */
+    /** Like bbolt, leaves some free space in each leaf for later writes. */
     private static final int LEAF_FILL_BYTES = PAGE_BYTES * 9 / 10;
 
     /**
-     * A branch page keeps one child back when it goes, so that its successor never has one only.
+     * A branch page holds back one child when it is emitted, so that the next page never has a
+     * single child.
      */
     private static final int MIN_BRANCH_CHILDREN = 3;
 
@@ -31,7 +32,7 @@ final class BucketTreeBuilder {
     private long leafBytes = HEADER_BYTES;
 
     /**
-     * @param flags of every leaf element
+     * @param flags the flags of every leaf element
      */
     BucketTreeBuilder(PageSink pages, int flags) {
         this.pages = pages;
@@ -53,12 +54,12 @@ final class BucketTreeBuilder {
         leafBytes += bytes;
     }
 
-    /** Whether all keys are still in the one leaf page, which is at most so large. */
+    /** Returns whether the tree is a single leaf page of at most the given size. */
     boolean fitsIn(int bytes) {
         return levels.isEmpty() && leafBytes <= bytes;
     }
 
-    /** The keys of a tree that {@linkplain #fitsIn fits} in one leaf. */
+    /** Returns the keys of a tree that {@linkplain #fitsIn fits in} one leaf. */
     List<byte[]> keys() {
         return keys;
     }
@@ -67,7 +68,7 @@ final class BucketTreeBuilder {
         return values;
     }
 
-    /** Hands on what is left; answers the root page. */
+    /** Emits the remaining pages and returns the ID of the root page. */
     long finish() throws IOException {
         if (!keys.isEmpty() || levels.isEmpty()) flushLeaf();
         int height = 0;
@@ -95,7 +96,7 @@ final class BucketTreeBuilder {
         level.add(firstKey, child);
     }
 
-    /** Hands on the branch page of a level, but for the last {@code kept} children. */
+    /** Emits the branch page of a level, except for its last {@code kept} children. */
     private void flushBranch(int height, int kept) throws IOException {
         Level level = levels.get(height);
         int split = level.keys.size() - kept;
@@ -121,11 +122,14 @@ final class BucketTreeBuilder {
         if (Arrays.compareUnsigned(last, key) >= 0) {
             HexFormat hex = HexFormat.of();
             throw new IllegalArgumentException(
-                    "key " + hex.formatHex(key) + " comes after " + hex.formatHex(last));
+                    "keys must be ascending, but "
+                            + hex.formatHex(key)
+                            + " follows "
+                            + hex.formatHex(last));
         }
     }
 
-    /** The branch page of a level that is being filled. */
+    /** The branch page being filled at one level of the tree. */
     private static final class Level {
         private final List<byte[]> keys = new ArrayList<>();
         private final List<Long> children = new ArrayList<>();

@@ -7,18 +7,22 @@ import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.LEAF;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.List;
 
-/** Lays content out in pages: the tree of each bucket, then the tree of the buckets. */
+/**
+ * Lays out content in pages: first the B+ tree of each bucket, then the tree of the root bucket.
+ */
 final class FileLayout implements BoltContent.Sink {
-    /** A bucket of one page up to this size stands in the tree of the buckets. */
+    /** A single-page bucket up to this size is stored inline in the root bucket. */
     private static final int MAX_INLINE_BUCKET_BYTES = PAGE_BYTES / 4;
 
     private final PageSink pages;
     private final BucketTreeBuilder buckets;
     private byte[] name;
-    private BucketTreeBuilder tree;
+    private @Nullable BucketTreeBuilder tree;
 
     FileLayout(PageSink pages) {
         this.pages = pages;
@@ -34,11 +38,13 @@ final class FileLayout implements BoltContent.Sink {
 
     @Override
     public void put(byte[] key, byte[] value) throws IOException {
-        if (tree == null) throw new IllegalArgumentException("a key before the first bucket");
+        if (tree == null) {
+            throw new IllegalArgumentException("cannot add a key before the first bucket");
+        }
         tree.put(key, value);
     }
 
-    /** The root page of all; nothing may be put any more. */
+    /** Completes the file and returns the page ID of the root bucket. */
     long finish() throws IOException {
         endBucket();
         return buckets.finish();
@@ -72,7 +78,10 @@ final class FileLayout implements BoltContent.Sink {
         return bytes;
     }
 
-    /** Writes header, elements, keys and values of a leaf page; answers the place after them. */
+    /**
+     * Writes the header, elements, keys and values of a leaf page, and returns the offset after
+     * them.
+     */
     static int writeLeaf(
             byte[] buffer,
             int offset,

@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 
 /**
- * Counts which of many keys are there, in 16 bytes of heap for each whatever its length: a key
- * stands as the first 128 bits of its SHA-256. Open addressing with linear probing.
+ * Counts the distinct keys in a large set, using 16 bytes per slot regardless of key length. Each
+ * key is represented by the first 128 bits of its SHA-256 digest, in a hash table with open
+ * addressing and linear probing.
  */
 final class LiveKeyCounter {
     private static final int LONGS_PER_SLOT = 2;
@@ -33,7 +34,7 @@ final class LiveKeyCounter {
     }
 
     private boolean insert(long high, long low) {
-        // Two zero words mark a free slot; no digest is ever expected to be that.
+        // Two zero words mark a free slot; an all-zero digest is assumed never to occur.
         int slot = find(high, low);
         if (!isFree(slot)) return false;
         table[slot] = high;
@@ -41,14 +42,14 @@ final class LiveKeyCounter {
         return true;
     }
 
-    /** The slot of the key, or the free one where it would be. */
+    /** Returns the slot that holds the digest, or the free slot where it belongs. */
     private int find(long high, long low) {
         int slot = homeSlot(low);
         while (!isFree(slot) && (table[slot] != high || table[slot + 1] != low)) slot = next(slot);
         return slot;
     }
 
-    /** Frees a slot and moves up what was pushed past it. */
+    /** Frees a slot with backward-shift deletion. */
     private void deleteSlot(int freed) {
         int hole = freed;
         for (int slot = next(hole); !isFree(slot); slot = next(slot)) {

@@ -7,19 +7,19 @@ import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
 import java.io.IOException;
 import java.util.List;
 
-/** Where the pages of a growing file go, one after the other from page 3 on. */
+/** Receives the pages of a new file, and assigns them consecutive IDs starting at 3. */
 abstract class PageSink {
-    /** After the two meta pages and the freelist. */
+    /** Pages 0 to 2 are the two meta pages and the freelist. */
     static final int FIRST_PAGE_ID = 3;
 
     private long nextId = FIRST_PAGE_ID;
 
-    /** Pages used so far. */
+    /** Returns the number of pages allocated so far. */
     final long count() {
         return nextId;
     }
 
-    /** Appends a leaf page; answers its id. */
+    /** Appends a leaf page and returns its ID. */
     final long appendLeaf(List<byte[]> keys, List<byte[]> values, int flags) throws IOException {
         long id = nextId;
         int pages = pageCount(bytes(keys, values));
@@ -28,7 +28,7 @@ abstract class PageSink {
         return id;
     }
 
-    /** Appends a branch page; answers its id. */
+    /** Appends a branch page and returns its ID. */
     final long appendBranch(List<byte[]> keys, List<Long> children) throws IOException {
         long id = nextId;
         int pages = pageCount(bytes(keys, List.of()));
@@ -54,7 +54,7 @@ abstract class PageSink {
         return bytes;
     }
 
-    /** Counts only. */
+    /** Counts pages without writing them. */
     static final class Counting extends PageSink {
         @Override
         void writeLeaf(long id, int pages, List<byte[]> keys, List<byte[]> values, int flags) {}

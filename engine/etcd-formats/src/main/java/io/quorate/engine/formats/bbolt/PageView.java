@@ -10,7 +10,7 @@ import io.quorate.spi.storage.StorageException;
 
 import java.util.Arrays;
 
-/** A branch or leaf page in the heap. All that it points at is checked to lie inside. */
+/** A branch or leaf page in memory. All offsets in it are bounds-checked. */
 final class PageView {
     private final byte[] bytes;
     private final int pageOffset;
@@ -19,24 +19,26 @@ final class PageView {
     private final int count;
 
     /**
-     * @param pageOffset where the page starts in the bytes; it ends with them
-     * @param location the place of the page, for people
-     * @throws StorageException.CorruptionException for a page of another kind, or too small for its
-     *     elements
+     * @param pageOffset the start of the page, which extends to the end of {@code bytes}
+     * @param location describes the page in error messages
+     * @throws StorageException.CorruptionException if the page has another type or is too small for
+     *     its elements
      */
     PageView(byte[] bytes, int pageOffset, String location) {
         this.bytes = bytes;
         this.pageOffset = pageOffset;
         this.location = location;
-        if (bytes.length - pageOffset < HEADER_BYTES) throw corrupt("is cut off");
+        if (bytes.length - pageOffset < HEADER_BYTES) throw corrupt("is truncated");
         this.flags = BoltFormat.u16(bytes, pageOffset + 8);
         this.count = BoltFormat.u16(bytes, pageOffset + 10);
         if (flags != LEAF && flags != BRANCH) {
             throw corrupt(
-                    "has flags 0x" + Integer.toHexString(flags) + ", neither branch nor leaf");
+                    "has flags 0x"
+                            + Integer.toHexString(flags)
+                            + " and is neither a branch nor a leaf");
         }
         if ((long) HEADER_BYTES + (long) count * ELEMENT_BYTES > bytes.length - pageOffset) {
-            throw corrupt("has " + count + " elements, more than fit");
+            throw corrupt("is too small for its " + count + " elements");
         }
         if (flags == BRANCH && count == 0) throw corrupt("is a branch without children");
     }
@@ -55,18 +57,18 @@ final class PageView {
         return slice(element, offset, keyBytes(element));
     }
 
-    /** The value of a leaf element. */
+    /** Returns the value of a leaf element. */
     byte[] value(int i) {
         int element = element(i);
         return slice(element, keyOffset(element) + keyBytes(element), u32(element + 12));
     }
 
-    /** Whether the value of a leaf element is a bucket. */
+    /** Returns whether the value of a leaf element is a bucket. */
     boolean isBucket(int i) {
         return (u32(element(i)) & BUCKET_LEAF_FLAG) != 0;
     }
 
-    /** The page below a branch element. */
+    /** Returns the ID of the page that a branch element refers to. */
     long child(int i) {
         return BoltFormat.u64(bytes, element(i) + 8);
     }
@@ -104,7 +106,7 @@ final class PageView {
 
     private void checkBounds(int element, long offset, long size) {
         if (element + offset + size > bytes.length) {
-            throw corrupt("has a key or value that ends outside of it");
+            throw corrupt("has a key or value that extends past its end");
         }
     }
 

@@ -22,11 +22,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A state in etcd's buckets (DD-05, MA-17). All ten are there, empty or not; the keys of the v2 API
- * are in two more, which etcd leaves alone, once there is one. What etcd keeps beside the keys and
- * this server elsewhere is added to {@code meta}: {@code consistent_index} and {@code term} from
- * the view's position, {@code confState} from the members, {@code storageVersion} from the cluster
- * version; and to {@code auth} its first revision.
+ * Presents a state in etcd's bucket layout. All ten etcd buckets are written, even if they are
+ * empty. If the v2 store has data, it is written to two additional buckets, which etcd ignores.
+ *
+ * <p>Values that etcd stores but this server derives are added: {@code consistent_index} and {@code
+ * term} from the view's position, {@code confState} from the members, and {@code storageVersion}
+ * from the cluster version, all in {@code meta}; and the initial auth revision in {@code auth}.
  */
 public final class SnapshotExporter implements BoltContent {
     private static final byte[] CLUSTER_VERSION = utf8("clusterVersion");
@@ -46,7 +47,8 @@ public final class SnapshotExporter implements BoltContent {
     private final boolean includeV2Store;
 
     /**
-     * @param view stays the caller's; open as long as this is fed
+     * Creates an exporter. The caller owns the view, and must keep it open while the exporter is in
+     * use.
      */
     public SnapshotExporter(ReadView view) {
         this(view, true);
@@ -57,14 +59,17 @@ public final class SnapshotExporter implements BoltContent {
         this.includeV2Store = includeV2Store;
     }
 
-    /** The ten buckets alone, for a receiver that gets the keys of the v2 API another way. */
+    /**
+     * Returns an exporter of etcd's ten buckets only, for a receiver that gets the v2 store
+     * separately.
+     */
     public static SnapshotExporter withoutV2Store(ReadView view) {
         return new SnapshotExporter(view, false);
     }
 
     /**
-     * Version of the storage as etcd names it, {@code 3.7.0}; empty before 3.6, which stored none
-     * (MA-15, DD-07).
+     * Returns etcd's storage version, such as {@code 3.7.0}. Empty for cluster versions before 3.6,
+     * which did not store one.
      */
     public Optional<String> storageVersion() {
         return Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION))
@@ -124,7 +129,7 @@ public final class SnapshotExporter implements BoltContent {
         return auth;
     }
 
-    /** A keyspace of a few rows, in the heap. */
+    /** Reads a small keyspace into memory. */
     private Map<byte[], byte[]> readAll(Keyspace keyspace) {
         Map<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
         try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
@@ -133,7 +138,7 @@ public final class SnapshotExporter implements BoltContent {
         return entries;
     }
 
-    /** The JSON that Go makes of raft's ConfState. */
+    /** Returns Raft's {@code ConfState} in the JSON encoding that Go produces. */
     private byte[] confState() {
         List<Member> members = new ArrayList<>();
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS, null, null, false)) {

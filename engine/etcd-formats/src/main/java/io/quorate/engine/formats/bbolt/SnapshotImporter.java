@@ -22,13 +22,17 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Feeds a snapshot file into a state of a new cluster (UT-04): the keys and all that belongs to
- * them as they are, the members replaced, and what tells of the old cluster's log left out.
+ * Imports a snapshot file into the state store of a new cluster, as {@code etcdutl snapshot
+ * restore} does. Keys and related data are copied unchanged, the members are replaced, and metadata
+ * about the old cluster's log is dropped.
  */
 public final class SnapshotImporter {
     private static final byte[] SCHEDULED_COMPACTION = utf8("scheduledCompactRev");
 
-    /** Derived again from the new cluster whenever it is asked for. */
+    /**
+     * Describes the old cluster's log. These values are derived from the new cluster when they are
+     * needed.
+     */
     private static final Set<String> EXCLUDED_META_KEYS =
             Set.of("confState", "consistent_index", "storageVersion", "term");
 
@@ -38,11 +42,14 @@ public final class SnapshotImporter {
     private final Optional<V2Store> v2Store;
 
     /**
-     * @param members of the new cluster
-     * @param bumpedRevision revision to end with, above all in the file, and to mark as compacted,
-     *     so that watchers of the old cluster hear that they have missed something (UT-05)
-     * @param v2Store the keys of the v2 API where the file does not have them; empty to take the
-     *     file's
+     * Creates an importer.
+     *
+     * @param file the snapshot
+     * @param members the members of the new cluster
+     * @param bumpedRevision if present, the new current revision, which must exceed all revisions
+     *     in the file. It is marked as compacted, so that watchers of the old cluster learn that
+     *     they have missed events
+     * @param v2Store the v2 store if the file does not contain it, or empty to use the file's
      */
     public SnapshotImporter(
             BoltFile file,
@@ -56,10 +63,13 @@ public final class SnapshotImporter {
     }
 
     /**
-     * Feeds all keyspaces; the commit is the caller's. The heap holds a few pages of the file.
+     * Adds all keyspaces to an installer, which the caller commits. Only a few pages are held in
+     * memory.
      *
-     * @throws StorageException.CorruptionException for a file that is damaged, or that has buckets
-     *     that no etcd has; {@link SnapshotStatus#of} finds the damage before anything is written
+     * @throws StorageException.CorruptionException if the file is corrupt; {@link
+     *     SnapshotStatus#of} detects that before anything is written
+     * @throws StorageException.IncompatibleFormatException if the file has buckets that etcd does
+     *     not use
      */
     public void importInto(SnapshotInstaller installer) {
         rejectUnknownBuckets();
@@ -76,10 +86,10 @@ public final class SnapshotImporter {
     }
 
     /**
-     * As {@link #importInto(SnapshotInstaller)}, for a member of the cluster that the file is from:
-     * the members stay.
+     * Like {@link #importInto(SnapshotInstaller)}, but for a member of the cluster that produced
+     * the file, so the members are kept.
      *
-     * @param overrides keyspaces that are not taken from the file, each with its rows in order
+     * @param overrides sorted records for keyspaces that are not taken from the file
      */
     public static void importForSameCluster(
             BoltFile file,
@@ -96,7 +106,7 @@ public final class SnapshotImporter {
         }
     }
 
-    /** The rows that a tree hands on, sorted, in the heap as the tree is. */
+    /** Collects the records that a v2 store emits into sorted in-memory maps, by keyspace. */
     public static Map<Keyspace, Map<byte[], byte[]>> v2Records(Consumer<V2RecordSink> producer) {
         Map<byte[], byte[]> nodeRecords = new TreeMap<>(Arrays::compareUnsigned);
         Map<byte[], byte[]> events = new TreeMap<>(Arrays::compareUnsigned);
@@ -109,13 +119,16 @@ public final class SnapshotImporter {
 
                     @Override
                     public void delete(Table table, byte[] key) {
-                        throw new AssertionError("a copy removes nothing");
+                        throw new AssertionError("copying a v2 store never deletes records");
                     }
                 });
         return Map.of(Keyspaces.V2_NODES, nodeRecords, Keyspaces.V2_EVENTS, events);
     }
 
-    /** The file may be another program's, and what we do not know we could only lose. */
+    /**
+     * Rejects unknown buckets. The file may belong to another program, and their data would be lost
+     * silently.
+     */
     private void rejectUnknownBuckets() {
         Set<String> known = Set.copyOf(Keyspaces.ALL.stream().map(Keyspace::name).toList());
         for (byte[] bucket : file.buckets()) {
@@ -125,15 +138,15 @@ public final class SnapshotImporter {
                         file.path()
                                 + " has a bucket \""
                                 + name
-                                + "\", which no snapshot of etcd 3.0 to 3.7 has; give a file that"
-                                + " \"etcdctl snapshot save\" wrote");
+                                + "\", which etcd 3.0 to 3.7 does not use; specify a file written"
+                                + " by \"etcdctl snapshot save\"");
             }
         }
     }
 
     private void importKeys(SnapshotInstaller installer) {
         copyBucket(Keyspaces.KEY, installer);
-        // etcd's own form: a row with nothing in it.
+        // etcd bumps the revision in the same way, with an empty record.
         if (bumpedRevision.isPresent()) {
             installer.put(
                     Keyspaces.KEY, KeyRecords.revisionKey(bumpedRevision.getAsLong()), new byte[0]);

@@ -9,23 +9,23 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * What etcd tells of a snapshot file (UT-02).
+ * The summary of a snapshot file that {@code etcdutl snapshot status} prints.
  *
- * @param hash CRC-32C over the names of all buckets, each followed by its keys and values
- * @param revision main revision of the last row, 0 without rows
- * @param totalKeys keys that are there at that revision
- * @param totalBytes size of the pages in use
- * @param version of the storage, such as {@code 3.7.0}; empty when none is stored
+ * @param hash the CRC-32C of all bucket names, each followed by the bucket's keys and values
+ * @param revision the main revision of the last key record, or 0 if there is none
+ * @param totalKeys the number of live keys at that revision
+ * @param totalBytes the size of the allocated pages
+ * @param version the storage version, such as {@code 3.7.0}, or empty if none is stored
  */
 public record SnapshotStatus(
         int hash, long revision, long totalKeys, long totalBytes, String version) {
     private static final byte[] STORAGE_VERSION = utf8("storageVersion");
 
     /**
-     * Reads the whole file, once for its structure and once for what is in it.
+     * Checks the structure of a file and computes its status. Reads the whole file twice.
      *
-     * @throws io.quorate.spi.storage.StorageException.CorruptionException for the first thing that
-     *     is wrong
+     * @throws io.quorate.spi.storage.StorageException.CorruptionException if the file is corrupt or
+     *     was not written by etcd
      */
     public static SnapshotStatus of(BoltFile file) {
         file.check();
@@ -51,7 +51,8 @@ public record SnapshotStatus(
             }
         }
         if (!hasMetaBucket) {
-            throw file.corruptFile("has no bucket \"meta\": it is a bbolt file, but not of etcd");
+            throw file.corruptFile(
+                    "has no bucket \"meta\": it is a bbolt file, but not an etcd database");
         }
         return new SnapshotStatus(
                 (int) crc.getValue(),

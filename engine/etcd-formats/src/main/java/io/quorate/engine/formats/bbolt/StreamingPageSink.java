@@ -13,16 +13,16 @@ import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.List;
 
-/** Writes the pages in the order of their ids, beginning with the meta pages and the freelist. */
+/** Writes pages to a stream in ID order, starting with the meta pages and the freelist. */
 final class StreamingPageSink extends PageSink {
     private final OutputStream out;
 
-    /** Grows to the largest page of the file. */
+    /** A reusable buffer that grows to the size of the largest page. */
     private byte[] page = new byte[16 * PAGE_BYTES];
 
     /**
-     * @param root page of the buckets
-     * @param count pages that the file will have
+     * @param root the page ID of the root bucket
+     * @param count the total number of pages in the file
      */
     StreamingPageSink(OutputStream out, long root, long count) throws IOException {
         this.out = out;

@@ -15,33 +15,36 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The data directory of a member of etcd's own, 2.3 to 3.4, read as etcd reads it at a start: the
- * newest snapshot of the v2 store, and the entries of the log behind it. Nothing is written to it.
+ * The content of the data directory of an etcd 2.3 to 3.4 member, recovered as etcd does at
+ * startup: from the newest v2 store snapshot and the WAL entries after it. The directory is never
+ * modified.
  *
  * @param v2Store the keys, users and roles of the v2 API, with their indexes
- * @param unappliedV3Requests those of the v3 API that its store does not have yet, as data of log
- *     entries: after a crash, or because they changed nothing
- * @param warnings what whoever relies on the tree should hear, a sentence each
+ * @param unappliedV3Requests the payloads of v3 log entries that etcd's backend does not reflect
+ *     yet, either because of a crash or because they changed nothing
+ * @param warnings messages for the operator, one sentence each
  */
 public record EtcdDataDirectory(
         V2Store v2Store, List<byte[]> unappliedV3Requests, List<String> warnings) {
 
-    /** Whether a data directory is one of etcd's. */
+    /** Returns whether a directory has the layout of an etcd data directory. */
     public static boolean isEtcdDirectory(Path dataDir) {
         return Files.isDirectory(dataDir.resolve("member").resolve("snap"))
                 || Files.isDirectory(dataDir.resolve("member").resolve("wal"));
     }
 
     /**
-     * Reads it. All checksums are checked; what a crash may have left unfinished at the end of the
-     * log is passed over.
+     * Reads a data directory and verifies all checksums. A torn record at the end of the WAL is
+     * ignored.
      *
-     * @param consistentIndex index up to which its store of the v3 API has the log's entries; empty
-     *     for a directory without one, as etcd 2 leaves it
-     * @throws StorageException.IncompatibleFormatException for a directory without a log
-     * @throws StorageException.CorruptionException for damage
-     * @throws StorageException.LockedException while the member runs; one of 2.3 does not show it
-     * @throws IOException for files that cannot be read
+     * @param dataDir the directory that contains {@code member}
+     * @param consistentIndex the last log index that the v3 backend reflects, or empty if there is
+     *     no backend, as with etcd 2
+     * @throws StorageException.IncompatibleFormatException if the directory has no WAL
+     * @throws StorageException.CorruptionException if data is corrupt or missing
+     * @throws StorageException.LockedException if etcd is running; this cannot be detected for etcd
+     *     2.3
+     * @throws IOException if a file cannot be read
      */
     public static EtcdDataDirectory read(Path dataDir, OptionalLong consistentIndex)
             throws IOException {
@@ -54,7 +57,7 @@ public record EtcdDataDirectory(
         if (snapshot.isEmpty() && !wal.startsAtIndexZero()) {
             throw new StorageException.CorruptionException(
                     member.resolve("snap")
-                            + " has no snapshot from which the log goes on; take the data directory"
+                            + " has no snapshot that matches the WAL; use the data directory"
                             + " of another member, or a backup",
                     null);
         }
@@ -67,13 +70,13 @@ public record EtcdDataDirectory(
         if (consistentIndex.isEmpty() && members.supportsV3()) {
             throw new StorageException.CorruptionException(
                     member.resolve("snap").resolve("db")
-                            + " is missing, which has the keys of the v3 API; put it back, or take"
+                            + " is missing, and with it the v3 keys; restore the file, or use"
                             + " the data directory of another member",
                     null);
         }
         if (replay.lastIndex() > committed) {
             warnings.add(
-                    "the log says of its last %d entries not yet that most members have them; they were taken too"
+                    "the last %d WAL entries are not marked as committed; they were applied anyway"
                             .formatted(replay.lastIndex() - committed));
         }
         return new EtcdDataDirectory(v2Store, replay.unappliedV3Requests(), warnings);
@@ -86,7 +89,7 @@ public record EtcdDataDirectory(
             return new V2Store(loader);
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(
-                    "the snapshot of index %d is whole, but no store of etcd 2.3 to 3.4: %s"
+                    "the snapshot at index %d has a valid checksum, but is not a v2 store of etcd 2.3 to 3.4: %s"
                             .formatted(snapshot.position().index(), e.getMessage()),
                     e);
         }
@@ -96,7 +99,7 @@ public record EtcdDataDirectory(
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
                 throw new StorageException.LockedException(
-                        file + " is in use by an etcd that runs; stop it first");
+                        file + " is locked by a running etcd; stop it first");
             }
         }
     }

@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A write-ahead log of etcd's: files named by their number and the index of their first entry, both
- * in sixteen hexadecimal digits.
+ * The files of an etcd write-ahead log. Each is named by its sequence number and the index of its
+ * first entry, both as 16 hexadecimal digits.
  */
 final class EtcdWal {
     private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
@@ -39,10 +39,10 @@ final class EtcdWal {
     }
 
     /**
-     * Finds the files.
+     * Lists the WAL files of a directory.
      *
-     * @throws StorageException.IncompatibleFormatException where there are none
-     * @throws StorageException.CorruptionException where one is missing
+     * @throws StorageException.IncompatibleFormatException if there are none
+     * @throws StorageException.CorruptionException if their sequence has a gap
      */
     static EtcdWal open(Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
@@ -55,7 +55,7 @@ final class EtcdWal {
             if (files.isEmpty()) first = Long.parseUnsignedLong(name.group(2), 16);
             else if (sequence != expected) {
                 throw new StorageException.CorruptionException(
-                        "%s has no file of number %016x, but later ones; put it back"
+                        "%s is missing the WAL file with sequence number %016x; restore it"
                                 .formatted(directory, expected),
                         null);
             }
@@ -65,8 +65,8 @@ final class EtcdWal {
         if (files.isEmpty()) {
             throw new StorageException.IncompatibleFormatException(
                     directory
-                            + " has no write-ahead log of an etcd; if that is elsewhere, put a link"
-                            + " to it there");
+                            + " has no etcd write-ahead log; if the WAL is in another directory,"
+                            + " create a symbolic link to it here");
         }
         return new EtcdWal(directory, files, first);
     }
@@ -78,17 +78,17 @@ final class EtcdWal {
         }
     }
 
-    /** The one that an etcd writes to while it runs. */
+    /** Returns the last file, which a running etcd writes to. */
     Path lastFile() {
         return files.getLast();
     }
 
-    /** Whether no entry before the first that is there was ever dropped. */
+    /** Returns whether the WAL is complete from the first entry, with no file purged. */
     boolean startsAtIndexZero() {
         return firstIndex == 0;
     }
 
-    /** The snapshots whose place in the log is still there; reads the whole log. */
+    /** Returns the positions of the snapshots that the WAL records. Reads the whole WAL. */
     Set<WalPosition> snapshots() throws IOException {
         Set<WalPosition> positions = new HashSet<>();
         try (EtcdWalReader reader = new EtcdWalReader(files)) {
@@ -105,11 +105,11 @@ final class EtcdWal {
     }
 
     /**
-     * Hands on every entry behind a place, in order, and each index once. A later entry may take
-     * the place of an earlier one that was not committed; so an entry is held back until the log
-     * says that it is, or ends.
+     * Passes each entry after {@code from} to the consumer, in order and once per index. An
+     * uncommitted entry may be overwritten by a later one, so entries are buffered until the WAL
+     * marks them as committed or ends.
      *
-     * @return the index up to which the log itself says that entries are committed
+     * @return the highest commit index in the WAL
      */
     long replay(WalPosition from, Consumer<Entry> consumer) throws IOException {
         List<Entry> uncommitted = new ArrayList<>();
@@ -142,7 +142,7 @@ final class EtcdWal {
         long position = entry.getIndex() - deliveredIndex - 1;
         if (position < 0) return;
         if (position > uncommitted.size()) {
-            throw reader.corrupt("misses the entries before index " + entry.getIndex());
+            throw reader.corrupt("is missing the entries before index " + entry.getIndex());
         }
         uncommitted.subList((int) position, uncommitted.size()).clear();
         uncommitted.add(entry);
@@ -157,6 +157,6 @@ final class EtcdWal {
 
     private StorageException.CorruptionException decodeFailure(InvalidProtocolBufferException e) {
         return new StorageException.CorruptionException(
-                directory + " has a record that is whole and no etcd reads: " + e.getMessage(), e);
+                "cannot decode WAL record in " + directory + ": " + e.getMessage(), e);
     }
 }

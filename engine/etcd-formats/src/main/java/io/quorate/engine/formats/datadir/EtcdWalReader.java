@@ -19,21 +19,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The records of a write-ahead log of etcd's, over all of its files.
+ * Reads the records of an etcd write-ahead log across all its files.
  *
- * <p>Before each record stands a little-endian long: the length of the record in its lowest 56
- * bits; the highest bit says that the three lowest of the highest byte count bytes of padding
- * behind the record. A length of zero is space that was reserved and not yet written.
+ * <p>Each record is preceded by a little-endian 64-bit frame header. Its low 56 bits are the record
+ * length. If its top bit is set, the low three bits of the top byte are the number of padding bytes
+ * after the record. A zero header marks preallocated space.
  *
- * <p>A file continues the checksum of the one before. The last record of the last file may be torn
- * by a crash; it was never acknowledged, and the log ends before it. Everything else that does not
- * fit its checksum is damage.
+ * <p>The checksum continues from one file to the next. A crash may tear the last record of the last
+ * file; that record was never acknowledged, so the log ends before it. Any other checksum mismatch
+ * is corruption.
  */
 final class EtcdWalReader implements AutoCloseable {
     private static final int HEADER_BYTES = 8;
     private static final long LENGTH_MASK = (1L << 56) - 1;
 
-    /** What a disk writes whole. */
+    /** The unit that a disk writes atomically. */
     private static final int SECTOR_BYTES = 512;
 
     private final Deque<Path> remainingFiles;
@@ -46,7 +46,7 @@ final class EtcdWalReader implements AutoCloseable {
     /**
      * Opens the first file.
      *
-     * @param files one at least, in their order
+     * @param files at least one file, in sequence order
      */
     EtcdWalReader(List<Path> files) throws IOException {
         remainingFiles = new ArrayDeque<>(files);
@@ -61,9 +61,9 @@ final class EtcdWalReader implements AutoCloseable {
     }
 
     /**
-     * The next record; empty at the end.
+     * Returns the next record, or empty at the end of the log.
      *
-     * @throws StorageException.CorruptionException where what was once written is damaged
+     * @throws StorageException.CorruptionException if a record is corrupt
      */
     Optional<Record> next() throws IOException {
         byte[] header = in.readNBytes(HEADER_BYTES);
@@ -74,18 +74,18 @@ final class EtcdWalReader implements AutoCloseable {
             header = in.readNBytes(HEADER_BYTES);
         }
         if (header.length < HEADER_BYTES) {
-            return endIfLastFile("ends within the length of a record");
+            return endIfLastFile("ends in the middle of a frame header");
         }
         long frame = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN).getLong();
         int padding = frame < 0 ? (int) (frame >>> 56) & 7 : 0;
         long length = frame & LENGTH_MASK;
         if (length + padding > size - offset - HEADER_BYTES) {
-            return endIfLastFile("ends within a record");
+            return endIfLastFile("ends in the middle of a record");
         }
         byte[] data = in.readNBytes((int) length + padding);
         Optional<Record> record = parse(data, (int) length).filter(this::verifyChecksum);
         if (record.isEmpty()) {
-            if (hasZeroSector(data)) return endIfLastFile("has a record that was written in part");
+            if (hasZeroSector(data)) return endIfLastFile("has a partially written record");
             throw corrupt("has a record that does not match its checksum");
         }
         offset += HEADER_BYTES + data.length;
@@ -105,13 +105,13 @@ final class EtcdWalReader implements AutoCloseable {
             crc.update(record.getData().toByteArray());
             return crc.sum() == record.getCrc();
         }
-        // The first file that is still there continues one that is gone.
+        // The first remaining file continues the checksum of a purged file.
         boolean matches = crc.sum() == 0 || crc.sum() == record.getCrc();
         crc.continueFrom(record.getCrc());
         return matches;
     }
 
-    /** Whether a sector of the record never reached the disk. */
+    /** Returns whether any sector of the record is all zeros, which indicates a torn write. */
     private boolean hasZeroSector(byte[] data) {
         int from = 0;
         while (from < data.length) {
@@ -135,10 +135,10 @@ final class EtcdWalReader implements AutoCloseable {
         throw corrupt(problem);
     }
 
-    /** For what a whole record says and cannot be. */
+    /** Returns an exception for a problem at the current position. */
     StorageException.CorruptionException corrupt(String problem) {
         return new StorageException.CorruptionException(
-                "%s %s at byte %d; take the data directory of another member, or a backup"
+                "%s %s at byte %d; use the data directory of another member, or a backup"
                         .formatted(file, problem, offset),
                 null);
     }

@@ -1,8 +1,8 @@
 package io.quorate.engine.formats.datadir;
 
 /**
- * CRC-32C over all that was ever written, which a file continues where the one before it ended.
- * {@code java.util.zip.CRC32C} cannot start from a sum.
+ * The rolling CRC-32C of etcd's WAL, which each file continues from the previous one. {@code
+ * java.util.zip.CRC32C} cannot be used, because it cannot start from a given value.
  */
 final class RollingCrc {
     private static final int POLYNOMIAL = 0x82F6_3B78;

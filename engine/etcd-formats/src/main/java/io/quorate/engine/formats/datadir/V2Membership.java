@@ -13,9 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The members of an etcd, which it keeps in the v2 store beside the keys of its clients. Each
- * change of them takes an index of the store, and one that was refused takes none; were they
- * miscounted, the changes of clients that name an index would come out otherwise than they did.
+ * The cluster membership that etcd keeps in its v2 store, next to the client keys. Each successful
+ * membership change consumes a v2 store index, and a rejected one does not. Replay must count them
+ * exactly, because client requests that compare indexes would otherwise have different outcomes.
  */
 final class V2Membership {
     private static final Pattern PATH =
@@ -24,17 +24,17 @@ final class V2Membership {
     private static final String RAFT_ATTRIBUTES = "/raftAttributes";
     private static final String ATTRIBUTES = "/attributes";
 
-    /** The version that all members speak. */
+    /** The path of the cluster version. */
     private static final String VERSION = "/0/version";
 
     private final Map<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     private final Set<Long> removed = new HashSet<>();
     private String version = "";
 
-    /** What a member says of itself, and what the others know of it. */
+    /** A member's peer URLs, from its Raft attributes, and the name that it published. */
     private record Member(Set<String> peerUrls, String name) {}
 
-    /** Takes a node of the store that is not of clients. */
+    /** Loads a v2 node that is not client data. */
     void load(String path, String value) {
         Matcher parts = PATH.matcher(path);
         if (!parts.matches()) {
@@ -59,12 +59,15 @@ final class V2Membership {
                 first.name.isEmpty() ? second.name : first.name);
     }
 
-    /** Whether they know the v3 API, of which etcd 2 knows nothing. */
+    /** Returns whether the cluster version is 3 or later. */
     boolean supportsV3() {
         return !version.isEmpty() && !version.startsWith("2.");
     }
 
-    /** Whether a write of this path is one: a member that was removed says nothing any more. */
+    /**
+     * Applies a write to a cluster path, and returns whether it took effect. Attribute updates of a
+     * removed member are ignored.
+     */
     boolean write(String path, String value) {
         Matcher parts = PATH.matcher(path);
         if (!parts.matches()) {
@@ -77,7 +80,9 @@ final class V2Membership {
                 != null;
     }
 
-    /** Applies a change; how many indexes it took. */
+    /**
+     * Applies a configuration change and returns the number of v2 store indexes that it consumed.
+     */
     int apply(ConfChange change) {
         long id = change.getNodeId();
         boolean exists = members.containsKey(id);
@@ -100,7 +105,7 @@ final class V2Membership {
                 }
                 members.remove(id);
                 removed.add(id);
-                // It goes from one list to the other.
+                // One index for the deletion, and one for the entry under removed_members.
                 yield 2;
             }
             case UPDATE_NODE -> {
@@ -111,7 +116,7 @@ final class V2Membership {
                 yield 1;
             }
             case UNRECOGNIZED ->
-                    throw new IllegalArgumentException("a change of members of an unknown kind");
+                    throw new IllegalArgumentException("unknown configuration change type");
         };
     }
 

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Does to a tree what the entries of etcd's log did to its v2 store. */
+/** Replays the entries of etcd's WAL on a v2 store. */
 final class V2Replayer {
     private static final Set<String> METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
 
-    /** Where etcd keeps its members and the version of the cluster. */
+    /** The path under which etcd stores its members and the cluster version. */
     private static final String CLUSTER_PREFIX = "/0/";
 
     private final V2Store store;
@@ -31,7 +31,7 @@ final class V2Replayer {
     private long lastIndex;
 
     /**
-     * @param consistentIndex index up to which the store of the v3 API has what the log tells of it
+     * @param consistentIndex the last log index that the v3 backend reflects
      */
     V2Replayer(V2Store store, V2Membership members, long consistentIndex) {
         this.store = store;
@@ -39,12 +39,12 @@ final class V2Replayer {
         this.consistentIndex = consistentIndex;
     }
 
-    /** Index of the last entry; 0 without any. */
+    /** Returns the index of the last entry, or 0 if there was none. */
     long lastIndex() {
         return lastIndex;
     }
 
-    /** Requests of the v3 API that its store does not have yet. */
+    /** Returns the v3 requests that the backend does not reflect yet. */
     List<byte[]> unappliedV3Requests() {
         return unappliedV3Requests;
     }
@@ -57,11 +57,11 @@ final class V2Replayer {
                 case CONF_CHANGE ->
                         consumeIndexes(members.apply(ConfChange.parseFrom(entry.getData())));
                 case CONF_CHANGE_V2, UNRECOGNIZED ->
-                        throw new InvalidProtocolBufferException("an entry of an unknown kind");
+                        throw new InvalidProtocolBufferException("unknown entry type");
             }
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new StorageException.CorruptionException(
-                    "entry %d of the log is none that etcd 2.3 to 3.4 reads: %s"
+                    "cannot decode WAL entry %d as an entry of etcd 2.3 to 3.4: %s"
                             .formatted(entry.getIndex(), e.getMessage()),
                     e);
         }
@@ -69,7 +69,7 @@ final class V2Replayer {
 
     private void applyNormal(ByteString data) throws InvalidProtocolBufferException {
         if (data.isEmpty()) {
-            // A leader begins its term with one.
+            // The no-op entry with which a leader starts its term.
             return;
         }
         V2Request request = V2Request.parseFrom(data);
@@ -78,8 +78,8 @@ final class V2Replayer {
             if (!logged.getClusterVersionSet().isEmpty()
                     || !logged.getClusterMemberAttrSet().isEmpty()) {
                 throw new StorageException.IncompatibleFormatException(
-                        "the log was written by etcd 3.5 or newer; restore what its \"etcdctl"
-                                + " snapshot save\" wrote, or its member/snap/db with"
+                        "the log was written by etcd 3.5 or newer; restore a snapshot from"
+                                + " \"etcdctl snapshot save\", or restore its member/snap/db with"
                                 + " --skip-hash-check");
             }
             if (!logged.hasV2()) {
@@ -113,7 +113,7 @@ final class V2Replayer {
             case "SYNC" ->
                     store.apply(new V2Command.Expire(request.getTime()), V2RecordSink.DISCARD);
             default -> {
-                // A read that went through the log.
+                // QGET, a quorum read, changes nothing.
             }
         }
     }

@@ -16,23 +16,23 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The snapshots of etcd's v2 store in {@code member/snap}, named by term and index. */
+/** Reads etcd's v2 store snapshots in {@code member/snap}, which are named by term and index. */
 final class V2SnapshotFiles {
     private static final String SUFFIX = ".snap";
 
     private V2SnapshotFiles() {}
 
     /**
-     * The v2 store at a place in the log.
+     * The v2 store as of a log position.
      *
-     * @param storeJson as JSON
+     * @param storeJson the store in etcd's JSON format
      */
     record V2SnapshotFile(WalPosition position, ByteString storeJson) {}
 
     /**
-     * The newest one that is whole and whose place the log still has.
+     * Returns the newest snapshot that has a valid checksum and is recorded in the WAL.
      *
-     * @param onSkipped hears of each newer one, and why it was not taken
+     * @param onSkipped receives a message for each newer snapshot, with the reason for skipping it
      */
     static Optional<V2SnapshotFile> newest(
             Path directory, Set<WalPosition> positionsInWal, Consumer<String> onSkipped)
@@ -50,7 +50,7 @@ final class V2SnapshotFiles {
             if (positionsInWal.contains(position)) {
                 return Optional.of(new V2SnapshotFile(position, snapshot.get().getData()));
             }
-            onSkipped.accept(file + " has no place in the log");
+            onSkipped.accept(file + " is not recorded in the WAL");
         }
         return Optional.empty();
     }

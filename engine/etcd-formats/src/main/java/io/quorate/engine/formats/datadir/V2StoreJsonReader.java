@@ -15,9 +15,9 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/** The v2 store as a snapshot has it: one JSON object with all nodes in each other. */
+/** Parses the v2 store from the JSON in a snapshot, in which all nodes are nested in one object. */
 final class V2StoreJsonReader {
-    /** Go's time without a value. */
+    /** Go's zero {@code time.Time}, which means that a node does not expire. */
     static final String GO_ZERO_TIME = "0001-01-01T00:00:00Z";
 
     private final JsonReader json;
@@ -32,11 +32,11 @@ final class V2StoreJsonReader {
     }
 
     /**
-     * Reads all nodes.
+     * Parses all nodes.
      *
-     * @param loader takes those of clients
-     * @param clusterNodes takes path and value of the other files
-     * @throws IllegalArgumentException for another text
+     * @param loader receives the client keys and the auth nodes
+     * @param clusterNodes receives the path and value of every other file node
+     * @throws IllegalArgumentException if the text is not a v2 store
      */
     static void read(String text, V2StoreLoader loader, BiConsumer<String, String> clusterNodes) {
         JsonReader json = new JsonReader(text);
@@ -96,7 +96,7 @@ final class V2StoreJsonReader {
             case "ExpireTime" -> node.expires = parseEpochNanos(json.string());
             case "Value" -> node.value = json.string();
             case "Children" -> {
-                // A file has null here.
+                // Null for a file node.
                 node.directory = json.kind() == JsonReader.Kind.OBJECT;
                 node.inChildren = node.directory;
                 if (node.directory) node.moreChildren = json.beginObject();

@@ -14,11 +14,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Etcd's v2 store in the JSON of a Raft snapshot. Its history of changes is neither read nor
- * written.
+ * etcd's v2 store as it appears in the JSON of a Raft snapshot. The event history is neither read
+ * nor written.
  *
- * @param store the keys, users and roles of clients
- * @param clusterNodes the files below {@code /0}, their values by their paths: members and version
+ * @param store the keys, users and roles
+ * @param clusterNodes the values of the file nodes below {@code /0}, by path: the members and the
+ *     cluster version
  */
 public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNodes) {
     private static final String CLUSTER_ROOT = "/0";
@@ -26,9 +27,9 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
     private static final V2Node DIRECTORY = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
 
     /**
-     * Reads one.
+     * Parses a snapshot's JSON.
      *
-     * @throws IllegalArgumentException for another text
+     * @throws IllegalArgumentException if the text is not a v2 store
      */
     public static V2StoreSnapshot parse(String json) {
         V2StoreLoader loader = new V2StoreLoader();
@@ -37,7 +38,7 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
         return new V2StoreSnapshot(new V2Store(loader), clusterNodes);
     }
 
-    /** The text that etcd recovers this store from. */
+    /** Returns the JSON from which etcd can recover this store. */
     public String toJson() {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("Root");
         beginNode(V2Path.ROOT, DIRECTORY, json).beginObject();
@@ -50,7 +51,10 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
         return json.endObject().toString();
     }
 
-    /** Etcd reads the text into the store it has, whose history would stay with a gap behind it. */
+    /**
+     * Writes an explicitly empty history. etcd unmarshals the JSON into its existing store, and
+     * would otherwise keep its old history, with a gap after it.
+     */
     private void writeEmptyHistory(JsonWriter json) {
         json.name("WatcherHub").beginObject().name("EventHistory").beginObject();
         json.name("Queue").beginObject().name("Events").beginArray();
@@ -99,7 +103,7 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
         }.traverse(path, directory);
     }
 
-    /** Writes a node up to the place of its children. */
+    /** Writes the fields of a node, up to and including the name of its {@code ChildMap} field. */
     private static JsonWriter beginNode(String path, V2Node node, JsonWriter json) {
         String expireTime =
                 node.expires() == 0

@@ -1,7 +1,7 @@
 package io.quorate.engine.formats.datadir;
 
 /**
- * A place in a Raft log.
+ * The index and term of an entry in etcd's Raft log.
  *
  * @param index 0 before the first entry
  */

@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Files of all shapes, written and read again, whole and damaged. */
+/** Writes and reads back bbolt files of many shapes, both intact and corrupted. */
 class BoltFileTest {
     @TempDir Path directory;
 
@@ -187,7 +187,7 @@ class BoltFileTest {
         assertOpenFails(StorageException.CorruptionException.class, file, "no valid meta page");
     }
 
-    /** Values have no checksum in the format: only what holds the tree together can be checked. */
+    /** The format has no checksums for values, so only structural corruption can be detected. */
     @Test
     void bitFlipsCauseOnlyCorruptionExceptions() throws IOException {
         long seed = Long.getLong("seed", new Random().nextLong());
@@ -210,7 +210,7 @@ class BoltFileTest {
                 throw new AssertionError("replay with -Dseed=" + seed, e);
             }
         }
-        assertTrue(detected > 200, "found " + detected);
+        assertTrue(detected > 200, "only " + detected + " bit flips were detected");
     }
 
     private void assertOpenFails(
@@ -281,7 +281,7 @@ class BoltFileTest {
         return content;
     }
 
-    /** A digest of each bucket: equal for equal content. */
+    /** Returns a digest of each bucket, for comparing content. */
     private static String summarize(Map<byte[], TreeMap<byte[], byte[]>> content) {
         StringBuilder text = new StringBuilder();
         for (var bucket : content.entrySet()) {

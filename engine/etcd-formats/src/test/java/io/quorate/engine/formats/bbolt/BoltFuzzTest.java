@@ -22,12 +22,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Fuzz target for the reader of bbolt files. */
+/** Fuzz target for the bbolt reader. */
 class BoltFuzzTest {
     private final Path path = FuzzInputs.scratchDirectory().resolve("db");
     private final UnaryOperator<byte[]> corrupt = FuzzInputs.corrupt(validFile());
 
-    /** Reads the file without a check first, as a follower does, and then with one. */
+    /**
+     * Reads the file without checking it first, as a follower does, and then again with the check.
+     */
     @FuzzTarget(
             rejects = {
                 StorageException.CorruptionException.class,
@@ -83,7 +85,7 @@ class BoltFuzzTest {
         }
     }
 
-    /** Has an inline bucket, a branch page and overflow pages. */
+    /** Returns a file with an inline bucket, a branch page and overflow pages. */
     private static byte[] validFile() {
         BoltContent content =
                 sink -> {

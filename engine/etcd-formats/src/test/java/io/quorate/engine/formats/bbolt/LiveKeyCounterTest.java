@@ -17,7 +17,7 @@ class LiveKeyCounterTest {
         LiveKeyCounter counter = new LiveKeyCounter();
         Set<String> model = new HashSet<>();
         for (int i = 0; i < 200_000; i++) {
-            // Grows over the first table, then shrinks, then grows again.
+            // Grow beyond the initial table size, shrink, and grow again.
             boolean add = random.nextInt(100) < (i / 50_000 == 1 ? 30 : 70);
             String key = "key" + random.nextInt(20_000);
             byte[] bytes = key.getBytes(StandardCharsets.UTF_8);

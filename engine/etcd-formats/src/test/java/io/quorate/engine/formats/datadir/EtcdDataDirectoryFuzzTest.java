@@ -77,8 +77,9 @@ class EtcdDataDirectoryFuzzTest {
     }
 
     /**
-     * The first part is the content of a snapshot file and the last one is appended to the WAL as
-     * it is. Each part between them is a record's kind and data. Checksums are added here.
+     * The first part of the input is the content of a snapshot file, and the last part is appended
+     * to the WAL unchanged. Each part in between is a record's type and data. Valid checksums are
+     * added.
      */
     @FuzzTarget(
             rejects = {

@@ -26,7 +26,10 @@ import java.util.TreeMap;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Directories of real etcds, and such as a crash or a bad disk leaves. */
+/**
+ * Tests data directories that etcd wrote, and synthetic ones that a crash or a bad disk could
+ * leave.
+ */
 class EtcdDataDirectoryTest {
     @TempDir Path dataDir;
 
@@ -38,7 +41,7 @@ class EtcdDataDirectoryTest {
                         : OptionalLong.empty());
     }
 
-    /** All files below the keys of clients, as {@code path=value}. */
+    /** Returns all client keys as {@code path=value}. */
     private static String keys(EtcdDataDirectory directory) {
         TreeMap<String, String> keys = new TreeMap<>();
         collect("/1", directory, keys);
@@ -58,8 +61,8 @@ class EtcdDataDirectoryTest {
     }
 
     /**
-     * What {@code src/test/sh/make-datadir.sh} has done with each: lives of keys, a queue, swaps by
-     * index, users, a change of a member.
+     * The fixtures come from {@code src/test/sh/make-datadir.sh}. They cover TTLs, in-order keys,
+     * compare-and-swap by index, users and a membership change.
      */
     @ParameterizedTest
     @ValueSource(strings = {"2.3.8", "3.4.23"})
@@ -115,7 +118,7 @@ class EtcdDataDirectoryTest {
         assertEquals("{/b=two, /c=3}", keys(read()));
         Files.delete(dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap"));
         var exception = assertThrows(StorageException.CorruptionException.class, this::read);
-        assertTrue(exception.getMessage().contains("no snapshot from which the log goes on"));
+        assertTrue(exception.getMessage().contains("has no snapshot that matches the WAL"));
     }
 
     @Test
@@ -140,9 +143,9 @@ class EtcdDataDirectoryTest {
         byte[] bytes = Files.readAllBytes(file);
         for (int length = (int) intactBytes; length < bytes.length; length += 7) {
             Files.write(file, Arrays.copyOf(bytes, length));
-            assertEquals("{/a=1}", keys(read()), "cut to " + length + " bytes");
+            assertEquals("{/a=1}", keys(read()), "truncated to " + length + " bytes");
         }
-        // One sector of the record reached the disk, the one behind it did not.
+        // A sector in the middle of the record never reached the disk.
         Arrays.fill(bytes, 1024, 1536, (byte) 0);
         Files.write(file, bytes);
         assertEquals("{/a=1}", keys(read()));
@@ -192,6 +195,6 @@ class EtcdDataDirectoryTest {
     void rejectsDirectoryWithoutWal() {
         var exception =
                 assertThrows(StorageException.IncompatibleFormatException.class, this::read);
-        assertTrue(exception.getMessage().contains("no write-ahead log of an etcd"));
+        assertTrue(exception.getMessage().contains("has no etcd write-ahead log"));
     }
 }

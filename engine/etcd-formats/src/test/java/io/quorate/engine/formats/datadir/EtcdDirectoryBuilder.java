@@ -20,7 +20,9 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Writes a data directory as etcd does, for cases that a real one is rarely seen in. */
+/**
+ * Writes a data directory in etcd's format, for states that are hard to produce with a real etcd.
+ */
 final class EtcdDirectoryBuilder {
     private final Path wal;
     private final Path snap;
@@ -42,7 +44,7 @@ final class EtcdDirectoryBuilder {
         record(Record.Kind.METADATA, Metadata.newBuilder().setNodeId(1).setClusterId(2).build());
     }
 
-    /** Ends the file; what comes goes to the next one. */
+    /** Finishes the current WAL file and starts the next one. */
     EtcdDirectoryBuilder cut() throws IOException {
         write(0);
         fileSequence++;
@@ -52,7 +54,7 @@ final class EtcdDirectoryBuilder {
         return this;
     }
 
-    /** Writes the last file with reserved space behind it. */
+    /** Writes the current WAL file, followed by preallocated zeros. */
     Path write(int preallocatedBytes) throws IOException {
         file.writeBytes(new byte[preallocatedBytes]);
         return Files.write(
@@ -91,7 +93,7 @@ final class EtcdDirectoryBuilder {
                 SnapshotMark.newBuilder().setIndex(index).setTerm(term).build());
     }
 
-    /** Saves a snapshot with one key, and says so in the log. */
+    /** Writes a snapshot with one key, and records it in the WAL. */
     EtcdDirectoryBuilder snapshot(long index, long term, String key, String value)
             throws IOException {
         String noExpiry = "\"ExpireTime\":\"0001-01-01T00:00:00Z\"";

@@ -33,6 +33,8 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -45,16 +47,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The apply thread: takes committed entries, applies them to the state, commits the batch, and only
- * then answers the callers, so that a caller with an answer sees its effect. Between batches it
- * does the state's background work, a bounded step at a time.
+ * The event loop that applies committed entries to the state machine. It commits each batch before
+ * it completes the proposals in it, so callers read their own writes. Between batches it runs
+ * compaction in bounded steps.
  *
- * <p>When the disk is too full for a commit, what was applied stays in the heap: reads see it, and
- * its callers are answered, for it is in the log. So the alarm NOSPACE can be raised and cleared
- * all the same. When too much waits there, nothing more is applied until it is committed.
+ * <p>If a commit fails because the disk is full, the applied changes stay in memory. Reads see them
+ * and their proposals complete, because the entries are durable in the log. The NOSPACE alarm can
+ * therefore still be raised and cleared. When the buffered changes exceed a limit, the loop applies
+ * nothing more until a commit succeeds.
  */
 public final class ApplyLoop implements EventLoop {
-    /** With what one round may add to it, it must not outgrow what a store takes in one batch. */
+    /** This limit plus the writes of one iteration must fit in one batch of the state store. */
     static final long MAX_UNCOMMITTED_BYTES = 16 << 20;
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
@@ -82,20 +85,22 @@ public final class ApplyLoop implements EventLoop {
     private boolean compacting;
     private long compactionStart;
 
-    /** Whether the running compaction waits for the end of a pause. */
+    /** Whether the running compaction is waiting for its pause to end. */
     private volatile boolean compactionPaused;
 
     /**
-     * @param quotaAlarm raises the alarm of this member that its state has outgrown the quota;
-     *     completes when it is raised, or cannot be
-     * @param compactionThrottle of the steps of a compaction between two batches (SE-12)
-     * @param lessor hears of leases that come and go, before the callers do
-     * @param authentication hears of tokens that come and go, and how far the state is
-     * @param workers end the pauses of a compaction
-     * @param raft hears what was applied
-     * @param onFailure hears of the error that ends this loop
-     * @param failed whether the member has failed; then nothing more is applied
-     * @param disk hears when the last commit finds it full
+     * Creates the loop.
+     *
+     * @param quotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
+     *     succeeded or failed
+     * @param compactionThrottle throttles the compaction steps that run between batches
+     * @param lessor notified of granted and revoked leases before their proposals complete
+     * @param authentication notified of token changes and of the applied index
+     * @param workers schedules the end of compaction pauses
+     * @param raft notified of applied entries
+     * @param onFailure receives the error that terminates this loop
+     * @param failed whether the member has failed, after which nothing is applied
+     * @param disk notified if the final flush finds the disk full
      */
     public ApplyLoop(
             StateMachine state,
@@ -132,27 +137,27 @@ public final class ApplyLoop implements EventLoop {
         this.applied = state.applied();
     }
 
-    /** Entries to apply, durable in this member's log (I3), in order. Any thread. */
+    /** Queues entries that are durable in the local log, in index order. Thread-safe. */
     public void apply(List<Entry> entries, List<Message> responses) {
         mailbox.post(new Batch(entries, responses));
     }
 
-    /** Puts a snapshot in the place of the state, after what was posted before. Any thread. */
+    /** Queues a snapshot that replaces the state after all work queued so far. Thread-safe. */
     public void install(ReceivedSnapshot snapshot) {
         mailbox.post(new InstallSnapshot(snapshot));
     }
 
-    /** Ends the loop after what was posted before, with the state forced to disk. */
+    /** Stops the loop after the work queued so far, and flushes the state to disk. */
     public void stop() {
         mailbox.post(Signal.STOP);
     }
 
-    /** Looks whether a full disk has space again. Any thread. */
+    /** Retries a commit that failed because the disk was full. Thread-safe. */
     public void retryCommit() {
         mailbox.post(Signal.RETRY_COMMIT);
     }
 
-    /** Position of the last entry whose effects reads see. Any thread. */
+    /** Returns the position of the last entry that is visible to reads. Thread-safe. */
     public LogPosition applied() {
         return applied;
     }
@@ -206,7 +211,7 @@ public final class ApplyLoop implements EventLoop {
         return !commitDeferred;
     }
 
-    /** What a full disk does not take is in the log, and the next start applies it again. */
+    /** Flushes the state. If the disk is full, the next start replays the entries from the log. */
     private void flushOnStop() {
         try {
             IoThread.await(state.commit(Durability.SYNC));
@@ -276,8 +281,9 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * Bounds the write batch within a round. A small entry can write much more than its own size (a
-     * put that keeps a large value, a v2 refresh), and a replay applies thousands in one round.
+     * Bounds the write batch within an iteration. A small entry can write much more than its own
+     * size (a put that keeps a large value, a v2 refresh), and a replay applies thousands of
+     * entries in one iteration.
      */
     private void commitIfLarge() {
         if (!commitDeferred && state.uncommittedBytes() > MAX_UNCOMMITTED_BYTES) {
@@ -286,8 +292,9 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * Raft may take its turn in this thread, which is no affair of those who wait for an answer.
-     * But they are to find raft's membership changed when they hear that it is.
+     * Completes the proposals and notifies Raft. Proposals normally come first, because notifying
+     * Raft may run its loop inline on this thread. After a membership change Raft comes first, so
+     * that callers observe the new configuration.
      */
     private void publish(RaftEvent.EntriesApplied report) {
         if (report.changes().isEmpty()) {
@@ -304,7 +311,10 @@ public final class ApplyLoop implements EventLoop {
         completions.clear();
     }
 
-    /** What was applied before it in this round is in it: raft takes no snapshot of the past. */
+    /**
+     * The snapshot includes all entries applied earlier in this iteration, because Raft never
+     * accepts a stale snapshot.
+     */
     private void installSnapshot(ReceivedSnapshot snapshot) {
         observer.snapshotInProgress(true);
         long start = nanoTime.getAsLong();
@@ -319,7 +329,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     private void apply(Entry entry, List<ConfChange> changes) {
-        // A snapshot may have overtaken it.
+        // A snapshot may already include this entry.
         if (entry.index() <= state.applied().index()) {
             return;
         }
@@ -347,8 +357,8 @@ public final class ApplyLoop implements EventLoop {
         }
         Command command = effectiveCommand(entry, request, compatibility, proposal != null);
         if (proposal != null && command != request.command() && command instanceof Command.Txn) {
-            // Its reads have become impossible since it was checked, and the others go on without
-            // them. Only this error leaves the outcome open.
+            // Its reads became invalid after validation, and the other members apply the
+            // transaction without them. TIMEOUT is the only error that leaves the outcome open.
             completions.add(new Completion(proposal, null, EtcdError.TIMEOUT.exception()));
             proposal = null;
         }
@@ -382,10 +392,10 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * The command was applied, as on every other member, but it is the last of its kind, and its
-     * caller hears so once that is sure (SE-47).
+     * Handles a command that exceeded the quota. It was applied, as on every other member, but its
+     * caller gets NO_SPACE once the attempt to raise the alarm has finished.
      */
-    private void onQuotaExceeded(PendingProposal proposal) {
+    private void onQuotaExceeded(@Nullable PendingProposal proposal) {
         observer.quotaExceeded(quota.maxBytes());
         quotaAlarm
                 .get()
@@ -397,9 +407,10 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * See {@link EtcdCompatibility#asApplied}.
+     * Returns the command as etcd would apply it; see {@link EtcdCompatibility#asApplied}.
      *
-     * @throws StorageException.CorruptionException when this release does not know the effect
+     * @throws StorageException.CorruptionException if this release cannot reproduce etcd's
+     *     behaviour for the entry
      */
     static Command effectiveCommand(
             Entry entry,
@@ -438,8 +449,8 @@ public final class ApplyLoop implements EventLoop {
         } else if (completion.proposal.command()
                         instanceof Command.Compact(var revision, var physical)
                 && physical) {
-            // The caller wants to hear when the space is free, not when it is promised, and that
-            // may take longer than a proposal may (KV-41).
+            // A physical compaction completes when the records are deleted, which may take longer
+            // than the request timeout.
             if (!proposals.detach(completion.proposal)) return;
             CompletableFuture<Result> future = completion.proposal.future();
             state.whenCompacted(revision)
@@ -452,7 +463,7 @@ public final class ApplyLoop implements EventLoop {
         }
     }
 
-    /** What the mailbox carries. */
+    /** A message in the mailbox. */
     private sealed interface Work {}
 
     private record Batch(List<Entry> entries, List<Message> responses) implements Work {}
@@ -465,6 +476,7 @@ public final class ApplyLoop implements EventLoop {
         RETRY_COMMIT
     }
 
-    /** The outcome of a proposal of this member; one of result and refusal is null. */
-    private record Completion(PendingProposal proposal, Result result, EtcdException rejection) {}
+    /** The outcome of a local proposal. Either the result or the rejection is null. */
+    private record Completion(
+            PendingProposal proposal, Result result, @Nullable EtcdException rejection) {}
 }

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Counts and logs what is applied. Apply thread only. */
+/** Updates metrics and writes log messages for applied commands. Confined to the apply thread. */
 public final class ApplyObserver {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
@@ -39,10 +39,12 @@ public final class ApplyObserver {
     private String clusterVersion;
 
     /**
-     * @param clusterVersion as the state has it, empty for none
-     * @param versionKnown completed when there is one
-     * @param onVersionChangeNeeded hears when the cluster may want another one
-     * @param slowThreshold an apply that takes longer is logged
+     * Creates the observer.
+     *
+     * @param clusterVersion the cluster version in the state, or empty if there is none
+     * @param versionKnown completed once a cluster version is set
+     * @param onVersionChangeNeeded called when the cluster version may have to change
+     * @param slowThreshold applies that take longer are logged
      */
     public ApplyObserver(
             NodeMetrics metrics,
@@ -92,17 +94,17 @@ public final class ApplyObserver {
         }
     }
 
-    /** Whether a snapshot of another member is put in the place of the state now (ME-16). */
+    /** Records whether a received snapshot is being applied. */
     void snapshotInProgress(boolean inProgress) {
         metrics.snapshotApplyInProgress.set(inProgress ? 1 : 0);
     }
 
-    /** It took so long until the state was in place, durably. */
+    /** Records how long it took to install a snapshot durably. */
     void snapshotApplied(long nanos) {
         metrics.snapshots.synced(nanos);
     }
 
-    /** The whole state was replaced by that of another member. */
+    /** Reloads the gauges after a snapshot has replaced the state. */
     void snapshotApplied(StateMachine state) {
         metrics.reloadStateGauges(identity.memberId(), state);
         state.clusterVersion()
@@ -130,7 +132,7 @@ public final class ApplyObserver {
                 metrics.learnersPromoted.increment();
                 LOG.log(INFO, "promote member", logFields("promoted-member-id", id));
             }
-            default -> throw new IllegalArgumentException("no membership change: " + change);
+            default -> throw new IllegalArgumentException("not a membership change: " + change);
         }
     }
 
@@ -194,12 +196,12 @@ public final class ApplyObserver {
         }
     }
 
-    /** A compaction held the apply thread for so long. */
+    /** Records how long one compaction step occupied the apply thread. */
     void compactionStep(long nanos) {
         metrics.compactionPause.observe(nanos / 1_000_000);
     }
 
-    /** A command was applied though the state has outgrown its quota. */
+    /** Logs that a command was applied although the state exceeds the quota. */
     void quotaExceeded(long quotaBytes) {
         LOG.log(
                 WARNING,
@@ -213,10 +215,10 @@ public final class ApplyObserver {
                         EtcdError.NO_SPACE.message()));
     }
 
-    /** A compaction has removed its rows. */
+    /** Records a completed compaction. */
     void compacted(CompactionReport report, long nanos, long dbSize, long dbSizeInUse) {
         metrics.compactedKeys.add(report.deletedRecords());
-        // The index is compacted with its rows, without a pause of its own.
+        // The index is compacted together with the records, so it has no pause of its own.
         metrics.indexCompactionPause.observe(0);
         metrics.compactionTotal.observe(nanos / 1_000_000);
         metrics.lastCompaction.set(wallClock.millis() / 1000);
@@ -259,7 +261,10 @@ public final class ApplyObserver {
                         hash.compactRevision()));
     }
 
-    /** A transaction counts as one if it is more than a single operation in disguise. */
+    /**
+     * Counts the operations of the executed branch. A branch with exactly one operation does not
+     * count as a transaction.
+     */
     private void count(Command.Txn txn, Result.Txn result) {
         List<Command.Op> branch = result.succeeded() ? txn.success() : txn.failure();
         if (branch.size() != 1) {
@@ -320,7 +325,7 @@ public final class ApplyObserver {
         versionKnown.complete(null);
     }
 
-    /** etcd's name of a request, as its metrics have it. */
+    /** Returns etcd's name for a request, as used in metric labels. */
     public static String operationName(Command command) {
         return switch (command) {
             case Command.Put put -> "Put";

@@ -9,7 +9,7 @@ import io.quorate.engine.state.model.Permission;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** What is logged of changes of users and roles, in etcd's words. */
+/** Logs changes to users and roles with etcd's messages. */
 final class AuthChangeLogger {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
@@ -57,7 +57,7 @@ final class AuthChangeLogger {
                     case Permission.READWRITE -> "READWRITE";
                     default -> "";
                 };
-        // etcd calls the role a user here.
+        // etcd logs the role name as "user-name" here.
         log(
                 "granted/updated a permission to a user",
                 "user-name",
@@ -79,7 +79,7 @@ final class AuthChangeLogger {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** etcd's name of a request, as its metrics have it. */
+    /** Returns etcd's name for a request, as used in metric labels. */
     static String operationName(AuthCommand command) {
         return switch (command) {
             case AuthCommand.Enable enable -> "AuthEnable";

@@ -12,13 +12,18 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when the state is forced to disk, so that the log may be cut behind it: after so many
- * entries with so many bytes (a force of a few bytes costs as much as one of many), or earlier when
- * the log has grown beyond its bound. One force at a time; apply goes on meanwhile. Apply thread
- * only, but for the end of a force.
+ * Decides when to flush the state to disk so that the log can be compacted. A checkpoint is due
+ * after enough entries and bytes have been applied (a small flush costs as much as a large one), or
+ * earlier if the log exceeds its size limit. At most one flush is in progress, and applying
+ * continues meanwhile.
+ *
+ * <p>Confined to the apply thread, except for the completion of a flush.
  */
 public final class Checkpointer {
-    /** A log that stays too large, by its last segment, must not bring a force per batch. */
+    /**
+     * An oversized log triggers a checkpoint only after this fraction of its limit has been
+     * applied. Otherwise a large last segment would cause a flush per batch.
+     */
     private static final long LOG_LIMIT_DIVISOR = 8;
 
     private final long snapshotCount;
@@ -34,16 +39,19 @@ public final class Checkpointer {
     private long bytes;
     private volatile boolean flushInProgress;
     private volatile LogPosition lastDurable = LogPosition.NONE;
-    // Whether the store has found no space since it took the last commit. Then the end of a force
-    // that began before says nothing about space; so both are told under this object's lock.
+    // Whether the store has run out of space since its last successful commit. A flush that started
+    // earlier then does not prove that space is available, so both events are reported under this
+    // object's lock.
     private volatile boolean diskFull;
 
     /**
-     * @param logBytes size of the log on disk
-     * @param durations of each force that ends well
-     * @param onDurable hears what is durable, from any thread
-     * @param onFailure hears of a force that failed, from any thread
-     * @param disk hears instead when it is full
+     * Creates a checkpointer.
+     *
+     * @param logBytes supplies the size of the log on disk
+     * @param durations records the duration of each successful flush
+     * @param onDurable receives the durable position, on any thread
+     * @param onFailure receives the error of a failed flush, on any thread
+     * @param disk notified instead if the disk is full
      */
     public Checkpointer(
             NodeConfig config,
@@ -65,9 +73,9 @@ public final class Checkpointer {
     }
 
     /**
-     * Commits what was applied, lazily or as a checkpoint.
+     * Commits the applied changes, and starts a checkpoint if one is due.
      *
-     * @return false when the disk is too full: nothing was taken, and {@link #retry} is due
+     * @return false if the disk is full; nothing was committed, and the caller must {@link #retry}
      */
     boolean commit(StateMachine state, int appliedEntries, long appliedBytes) {
         entries += appliedEntries;
@@ -76,19 +84,19 @@ public final class Checkpointer {
     }
 
     /**
-     * Commits what was applied without starting a checkpoint.
+     * Commits the applied changes without starting a checkpoint.
      *
-     * @return as {@link #commit}
+     * @return false if the disk is full
      */
     boolean commitLazily(StateMachine state) {
         return commit(state, false);
     }
 
     /**
-     * Commits as a checkpoint, due or not: on a full disk that tells whether there is space again,
-     * and it lets go of a part of the log, which makes some.
+     * Starts a checkpoint even if none is due. On a full disk this probes for free space, and frees
+     * some by allowing log compaction.
      *
-     * @return as {@link #commit}
+     * @return false if the disk is still full
      */
     boolean retry(StateMachine state) {
         LogPosition position = state.applied();

@@ -10,10 +10,10 @@ import io.quorate.spi.storage.StateStore;
 import java.util.Optional;
 
 /**
- * Takes a member from our own {@code CompatibilityMode} to etcd's or back, when it starts with
- * another transport. An entry must not be applied by other rules than it was written for. So the
- * old rules finish what is known to be committed, and the log up to there is dropped: a member that
- * needs it gets a snapshot.
+ * Switches a member into or out of etcd compatibility mode ({@code CompatibilityMode}) when it
+ * starts with a different transport. An entry must be applied in the mode in which it was written.
+ * The entries known to be committed are therefore applied in the old mode and then discarded; a
+ * peer that needs them gets a snapshot.
  */
 public final class CompatibilityModeSwitch {
     private final RaftLog log;
@@ -27,12 +27,15 @@ public final class CompatibilityModeSwitch {
         this.target = target;
     }
 
-    /** Comes before the members are read from the state. */
+    /**
+     * Applies the committed entries in the old mode. Must run before the members are read from the
+     * state.
+     */
     public void drainOldMode() {
         if (state.compatibilityMode().isEtcdCompatible() == target.isPresent()) return;
         LogPosition position = state.applied();
         long commit = Math.min(log.hardState().commit(), log.lastIndex());
-        // The bootstrap refuses a log that does not belong to the state.
+        // Bootstrap rejects a log that does not match the state.
         if (log.baseIndex() <= position.index()
                 && position.index() < commit
                 && log.term(position.index()) == position.term()) {
@@ -40,13 +43,16 @@ public final class CompatibilityModeSwitch {
         }
     }
 
-    /** Comes once log and state are known to belong together. */
+    /**
+     * Persists the new mode. Must run after the log and the state have been checked against each
+     * other.
+     */
     public void enterNewMode() {
         if (!state.compatibilityMode().etcd().equals(target)) {
             state.setCompatibilityMode(target);
             IoThread.await(state.commit(StateStore.Durability.SYNC));
         }
-        // At each start, for a crash may bring dropped entries back.
+        // Repeated at each start, because compacted entries can reappear after a crash.
         if (state.compatibilityMode().sinceIndex() > log.baseIndex()) {
             log.compact(state.compatibilityMode().sinceIndex());
         }

@@ -19,25 +19,25 @@ import io.quorate.spi.storage.StorageException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Brings a state to the end of a log, as the start of a member does, but without a member. */
+/** Applies a log to a state machine without a running member. */
 public final class LogReplayer {
     private static final long READ_BYTES = 4 << 20;
 
     private LogReplayer() {}
 
     /**
-     * Applies the entries that the state does not have yet, durable on return. Whether they are
-     * committed is the caller's to know.
+     * Applies all remaining entries and flushes the state. The caller must ensure that they are
+     * committed.
      *
-     * @param filter the commands to apply; others move the position alone
-     * @throws StorageException.CorruptionException for a log that begins behind the state, or has
-     *     entries that this release does not know
+     * @param filter selects the commands to apply; the others only advance the applied index
+     * @throws StorageException.CorruptionException if there is a gap between the state and the log,
+     *     or an entry is unknown to this release
      */
     public static void replay(RaftLog log, StateMachine state, Predicate<Command> filter) {
         replay(log, log.lastIndex(), state, filter);
     }
 
-    /** The same, up to and with the entry {@code last}. */
+    /** Applies the remaining entries up to and including index {@code last}. */
     public static void replay(
             RaftLog log, long last, StateMachine state, Predicate<Command> filter) {
         long next = firstUnappliedIndex(log, state);
@@ -58,15 +58,16 @@ public final class LogReplayer {
         long next = state.applied().index() + 1;
         if (next > log.baseIndex()) return next;
         throw new StorageException.CorruptionException(
-                "the state stands at index %d, but the log begins after %d; put log and state of one member together"
+                "the state is at index %d, but the log starts after index %d; use the log and state of the same member"
+                        .formatted(next - 1, log.baseIndex())
                         .formatted(next - 1, log.baseIndex()),
                 null);
     }
 
     /**
-     * The members once all of the log is applied; the state stays as it is.
+     * Returns the members that result from applying the whole log, without modifying the state.
      *
-     * @throws StorageException.CorruptionException as {@link #replay}
+     * @throws StorageException.CorruptionException as for {@link #replay}
      */
     public static List<Member> finalMembers(RaftLog log, StateMachine state) {
         firstUnappliedIndex(log, state);
@@ -87,7 +88,7 @@ public final class LogReplayer {
                     ApplyLoop.effectiveCommand(entry, request, new EtcdCompatibility(state), false);
             state.apply(command, request.caller(), position);
         } catch (EtcdException rejected) {
-            // As it was when its caller heard so.
+            // The command was also rejected when it was first applied.
         }
     }
 }

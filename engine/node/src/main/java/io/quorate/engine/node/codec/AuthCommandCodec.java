@@ -27,7 +27,7 @@ import io.quorate.engine.state.model.Permission;
 
 import java.util.Optional;
 
-/** The part of {@link CommandCodec} that concerns users and roles. */
+/** Encodes and decodes the user and role commands for {@link CommandCodec}. */
 final class AuthCommandCodec {
     private AuthCommandCodec() {}
 
@@ -91,9 +91,10 @@ final class AuthCommandCodec {
     }
 
     /**
-     * Etcd 3.4 logged passwords as they came, and each member hashed them for itself.
+     * Rejects a request with a plaintext password. etcd 3.4 replicated passwords in plaintext, and
+     * each member hashed them itself.
      *
-     * @throws UnknownEffectException for such a request
+     * @throws UnknownEffectException if the request has a plaintext password
      */
     static void requireHashedPassword(InternalRaftRequest request) {
         AuthUserAddRequest add = request.getAuthUserAdd();
@@ -103,10 +104,12 @@ final class AuthCommandCodec {
                         && add.getHashedPassword().isEmpty()
                         && !add.getOptions().getNoPassword();
         boolean changed = !change.getPassword().isEmpty() && change.getHashedPassword().isEmpty();
-        if (added || changed) throw new UnknownEffectException("a password as etcd 3.4 logged it");
+        if (added || changed) {
+            throw new UnknownEffectException("plaintext password as replicated by etcd 3.4");
+        }
     }
 
-    /** Empty when the request concerns something else. */
+    /** Returns the auth command in a request, or empty if it holds another kind of command. */
     static Optional<AuthCommand> decode(InternalRaftRequest request) {
         if (request.hasAuthenticate()) {
             InternalAuthenticateRequest authenticate = request.getAuthenticate();

@@ -32,13 +32,16 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.v2store.V2Command;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Commands as the data of log entries: etcd's {@code InternalRaftRequest}, so that a log means the
- * same to etcd's tools. Membership changes are not here: they are entries of a type of their own.
+ * Encodes commands as log entry data in etcd's {@code InternalRaftRequest} format, so that etcd's
+ * tools can read the log. Membership changes have their own entry type; see {@link
+ * MembershipChangeCodec}.
  */
 public final class CommandCodec {
     private static final RangeQuery.Order[] ORDERS = RangeQuery.Order.values();
@@ -47,9 +50,9 @@ public final class CommandCodec {
     private static final Command.Relation[] RELATIONS = Command.Relation.values();
 
     /**
-     * Messages within each other in an entry; a nested transaction takes two. Protobuf's own limit
-     * of 100 is too low: it lets in a request that is one deeper as an entry, and etcd by default
-     * logs 128 transactions within each other.
+     * Maximum nesting of protobuf messages in an entry; a nested transaction takes two levels.
+     * Protobuf's default of 100 is too low: it admits a request that is one level deeper once
+     * wrapped in an entry, and etcd by default replicates 128 nested transactions.
      */
     private static final int MAX_MESSAGE_DEPTH = 512;
 
@@ -58,9 +61,12 @@ public final class CommandCodec {
 
     private CommandCodec() {}
 
-    /** What an entry asks for, and on whose behalf. */
-    public record Request(Command command, Caller caller) {
-        /** A question that etcd sends through its log. Its command is null. */
+    /** A decoded command and the caller that issued it. */
+    public record Request(@Nullable Command command, Caller caller) {
+        /**
+         * A request without effect, such as a read that etcd replicates through its log. Its
+         * command is null.
+         */
         static final Request NO_OP = new Request(null, Caller.ANONYMOUS);
 
         public boolean hasEffect() {
@@ -68,7 +74,7 @@ public final class CommandCodec {
         }
     }
 
-    /** The command as an entry's data, which may share the command's arrays. */
+    /** Encodes a command as entry data. The result may share arrays with the command. */
     public static byte[] encode(long requestId, Command command, Caller caller) {
         InternalRaftRequest.Builder request =
                 InternalRaftRequest.newBuilder()
@@ -124,13 +130,13 @@ public final class CommandCodec {
 
     private static IllegalArgumentException notARequest(Command change) {
         return new IllegalArgumentException(
-                "a membership change goes through raft as such, not as a request: " + change);
+                "a membership change must be encoded as a ConfChange: " + change);
     }
 
     /**
-     * The id in the header of encoded data, without decoding the rest; 0 when there is none.
+     * Returns the request ID without decoding the rest of the entry, or 0 if there is none.
      *
-     * @throws InvalidProtocolBufferException when the data is no request
+     * @throws InvalidProtocolBufferException if the data is malformed
      */
     public static long requestId(byte[] data) throws InvalidProtocolBufferException {
         try {
@@ -146,7 +152,7 @@ public final class CommandCodec {
         } catch (InvalidProtocolBufferException e) {
             throw e;
         } catch (IOException e) {
-            throw new AssertionError("the data is in the heap", e);
+            throw new AssertionError("reading from a byte array cannot fail", e);
         }
     }
 
@@ -161,17 +167,19 @@ public final class CommandCodec {
     }
 
     /**
-     * @throws InvalidProtocolBufferException when the data is no request
-     * @throws IllegalArgumentException when this release does not know the request
+     * Decodes entry data.
+     *
+     * @throws InvalidProtocolBufferException if the data is malformed
+     * @throws IllegalArgumentException if this release does not know the request
      */
     public static Request decode(byte[] data) throws InvalidProtocolBufferException {
         return decode(data, false);
     }
 
     /**
-     * As {@link #decode(byte[])}.
+     * Decodes entry data like {@link #decode(byte[])}.
      *
-     * @param mixedCluster whether members of etcd's own apply it too
+     * @param mixedCluster whether etcd members apply the entry too
      */
     static Request decode(byte[] data, boolean mixedCluster) throws InvalidProtocolBufferException {
         Optional<Request> legacy = LegacyV2EntryDecoder.decode(data);
@@ -414,15 +422,16 @@ public final class CommandCodec {
     }
 
     /**
-     * We refuse a compare of unknown kind where it comes in, but etcd logs it. This one comes out
-     * as that does there, so that no client of etcd can stop our members.
+     * Converts a comparison with an unknown target or relation into one with the same result as in
+     * etcd. Our API rejects such comparisons, but etcd replicates them, and a client of etcd must
+     * not be able to stop our members.
      */
     private static Command.Compare emulateUnknownCompare(
             io.quorate.api.proto.Compare compare,
-            Command.Target target,
-            Command.Relation relation) {
+            Command.@Nullable Target target,
+            Command.@Nullable Relation relation) {
         boolean succeeds = relation == null || relation == Command.Relation.EQUAL;
-        // No version is below 0, and only a key that is there has a value to compare.
+        // Versions are never negative, and only an existing key has a value to compare.
         return new Command.Compare(
                 compare.getKey().toByteArray(),
                 compare.getRangeEnd().toByteArray(),
@@ -469,7 +478,7 @@ public final class CommandCodec {
         return number < 0 || number >= values.length ? fallback : values[number];
     }
 
-    /** No copy: neither the command nor the bytes made from it are changed by anyone. */
+    /** Wraps the array without copying; commands and encoded entries are never modified. */
     private static ByteString bytes(byte[] array) {
         return UnsafeByteOperations.unsafeWrap(array);
     }

@@ -10,7 +10,7 @@ import io.quorate.spi.storage.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Raft's membership by the members that a state holds. */
+/** Derives Raft's {@link ConfState} from the members in the state. */
 public final class ConfStates {
     private ConfStates() {}
 

@@ -17,11 +17,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Entries that hold a bare request of the v2 API. Etcd 3.5 writes them even where that API is off:
- * its members publish their names so, and its leader the version of the cluster.
+ * Decodes entries that hold a bare v2 request. etcd 3.5 writes them even if the v2 API is disabled,
+ * to publish member attributes and the cluster version.
  */
 final class LegacyV2EntryDecoder {
-    /** The tag of the id, which etcd writes first. Newer requests have theirs in a header. */
+    /**
+     * The tag of the ID field, which etcd writes first. Newer requests have their ID in a header.
+     */
     private static final byte ID_TAG = 0x08;
 
     private static final Set<String> METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
@@ -31,9 +33,10 @@ final class LegacyV2EntryDecoder {
     private LegacyV2EntryDecoder() {}
 
     /**
-     * What an entry asks for; empty when it is of another kind.
+     * Returns the request in an entry, or empty if it is not a bare v2 request.
      *
-     * @throws UnknownEffectException for a change of the cluster that etcd 3.5 does not write
+     * @throws UnknownEffectException for a change to the cluster metadata that etcd 3.5 does not
+     *     write
      */
     static Optional<CommandCodec.Request> decode(byte[] data)
             throws InvalidProtocolBufferException {
@@ -66,7 +69,7 @@ final class LegacyV2EntryDecoder {
                 attributes.clientUrls());
     }
 
-    /** Bytes that are no UTF-8 become the replacement character, as in etcd's own snapshots. */
+    /** Replaces invalid UTF-8 with the replacement character, as etcd's own snapshots do. */
     private static Request sanitizeUtf8(V2Request request) throws InvalidProtocolBufferException {
         V2Request.Builder sanitized = request.toBuilder();
         sanitized.setPath(toValidUtf8(request.getPath()));

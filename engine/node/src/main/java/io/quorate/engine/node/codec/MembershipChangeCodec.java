@@ -16,14 +16,16 @@ import io.quorate.spi.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Membership changes of the log and the commands of the state that they stand for. */
+/** Converts between the membership commands of the state machine and Raft's ConfChange entries. */
 public final class MembershipChangeCodec {
     private static final byte[] NO_CONTEXT = {};
     private static final long READ_BYTES = 4 << 20;
 
     private MembershipChangeCodec() {}
 
-    /** Whether a command is a change of raft's membership, an entry of a type of its own. */
+    /**
+     * Returns whether a command is a membership change, which is replicated as a ConfChange entry.
+     */
     public static boolean isMembershipChange(Command command) {
         return command instanceof Command.MemberAdd
                 || command instanceof Command.MemberRemove
@@ -32,9 +34,9 @@ public final class MembershipChangeCodec {
     }
 
     /**
-     * The change of the log for a command, with the contexts that etcd writes.
+     * Returns the ConfChange for a command, with the context that etcd writes.
      *
-     * @throws IllegalArgumentException for a command that {@link #isMembershipChange} says no to
+     * @throws IllegalArgumentException if the command is not a membership change
      */
     public static ConfChange toConfChange(long requestId, Command command) {
         return switch (command) {
@@ -57,7 +59,7 @@ public final class MembershipChangeCodec {
             case Command.MemberPromote(long id) ->
                     ConfChange.single(
                             requestId, ConfChange.Kind.ADD_NODE, id, MemberJson.writePromotion(id));
-            default -> throw new IllegalArgumentException("no membership change: " + command);
+            default -> throw new IllegalArgumentException("not a membership change: " + command);
         };
     }
 

@@ -12,17 +12,17 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 
 /**
- * Requests about users and roles whose names are not UTF-8. Etcd 3.5 and 3.6 log them before they
- * look at the caller's rights, and protobuf for Java does not read them. A client without the role
- * root must not be able to stop our members so.
+ * Handles user and role requests whose names are not valid UTF-8, which protobuf-java cannot parse.
+ * etcd 3.5 and 3.6 replicate them before checking permissions, and a client without the root role
+ * must not be able to stop our members this way.
  */
 final class NonUtf8AuthRequests {
     private NonUtf8AuthRequests() {}
 
     /**
-     * Whether an entry that could not be read is such a request, and changes nothing on etcd.
+     * Returns whether an unparsable entry is such a request and has no effect in etcd.
      *
-     * @throws UnknownEffectException when it is one, and may change users or roles
+     * @throws UnknownEffectException if it is such a request and may change users or roles
      */
     static boolean isNoOp(byte[] data, AuthState auth) throws InvalidProtocolBufferException {
         var request = UnknownFieldSet.parseFrom(data);

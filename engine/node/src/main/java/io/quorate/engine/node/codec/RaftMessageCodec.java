@@ -18,19 +18,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Raft messages as bytes between members: etcd's {@code raftpb.Message}, on every transport (ADR
- * 23). Fields go from the records to an array of the exact size and back; generated classes between
- * them would cost objects for each entry and one more copy of its data.
+ * Encodes Raft messages as etcd's {@code raftpb.Message}, for all transports (ADR 23). Fields are
+ * written directly into an array of the exact size; generated classes would allocate objects for
+ * each entry and copy its data once more.
  *
- * <p>The type is written first, where a transport can look at it. Numbers are written even when
- * they are 0, as etcd 3.5 and 3.6 do, and need not be there when they are read. The responses of
- * storage messages never leave the member and are not carried.
+ * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
+ * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
+ * messages are local and are not encoded.
  */
 public final class RaftMessageCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
     private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-    // Tags of a message. Each tag here takes one byte.
+    // Field tags of a message. Each tag takes one byte.
     private static final int TYPE = 1 << 3 | VARINT;
     private static final int TO = 2 << 3 | VARINT;
     private static final int FROM = 3 << 3 | VARINT;
@@ -45,7 +45,7 @@ public final class RaftMessageCodec {
     private static final int CONTEXT = 12 << 3 | BYTES;
     private static final int VOTE = 13 << 3 | VARINT;
 
-    // Tags of an entry.
+    // Field tags of an entry.
     private static final int ENTRY_TYPE = 1 << 3 | VARINT;
     private static final int ENTRY_TERM = 2 << 3 | VARINT;
     private static final int ENTRY_INDEX = 3 << 3 | VARINT;
@@ -85,7 +85,7 @@ public final class RaftMessageCodec {
             write(out, CONTEXT, message.context());
             write(out, VOTE, message.vote());
         } catch (IOException e) {
-            throw new AssertionError("the size was reckoned too small", e);
+            throw new AssertionError("computed message size is too small", e);
         }
         out.checkNoSpaceLeft();
         return bytes;
@@ -102,7 +102,7 @@ public final class RaftMessageCodec {
         out.writeByteArrayNoTag(bytes);
     }
 
-    /** Without the snapshot. */
+    /** Returns the encoded size, excluding the snapshot. */
     private static long size(Message message) {
         long size = size(message.type().ordinal()) + size(message.to()) + size(message.from());
         size += size(message.term()) + size(message.logTerm()) + size(message.index());
@@ -131,16 +131,17 @@ public final class RaftMessageCodec {
     }
 
     /**
-     * Reads a message. The transport vouches that it is whole: protobuf has no mark for the end.
+     * Decodes a message. Protobuf has no end marker, so the transport must guarantee that the bytes
+     * are complete.
      *
-     * @throws IllegalArgumentException for bytes that are no message; nothing is known of the
-     *     sender then but that it is of another release, or broken
+     * @throws IllegalArgumentException if the bytes are malformed, which means that the sender is
+     *     faulty or runs an incompatible release
      */
     public static Message decode(byte[] bytes) {
         try {
             return message(CodedInputStream.newInstance(bytes));
         } catch (IOException e) {
-            throw new IllegalArgumentException("a message that is cut off or makes no sense", e);
+            throw new IllegalArgumentException("truncated or malformed message", e);
         }
     }
 
@@ -160,7 +161,7 @@ public final class RaftMessageCodec {
         List<Entry> entries = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case TYPE -> type = byOrdinal(TYPES, in.readUInt64(), "a message");
+                case TYPE -> type = byOrdinal(TYPES, in.readUInt64(), "message");
                 case TO -> to = in.readUInt64();
                 case FROM -> from = in.readUInt64();
                 case TERM -> term = in.readUInt64();
@@ -176,7 +177,7 @@ public final class RaftMessageCodec {
                 default -> in.skipField(tag);
             }
         }
-        if (type == null) throw new IllegalArgumentException("a message without a type");
+        if (type == null) throw new IllegalArgumentException("message has no type");
         return new Message(
                 type,
                 to,
@@ -202,15 +203,14 @@ public final class RaftMessageCodec {
         byte[] data = EMPTY;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case ENTRY_TYPE -> type = byOrdinal(ENTRY_TYPES, in.readUInt64(), "an entry");
+                case ENTRY_TYPE -> type = byOrdinal(ENTRY_TYPES, in.readUInt64(), "entry");
                 case ENTRY_TERM -> term = in.readUInt64();
                 case ENTRY_INDEX -> index = in.readUInt64();
                 case ENTRY_DATA -> data = in.readByteArray();
-                // The log would lose the field, and differ from the leader's.
+                // Dropping the field would make the local log differ from the leader's.
                 default ->
                         throw new IllegalArgumentException(
-                                "an entry with the unknown field "
-                                        + WireFormat.getTagFieldNumber(tag));
+                                "unknown entry field " + WireFormat.getTagFieldNumber(tag));
             }
         }
         in.popLimit(outer);
@@ -219,7 +219,7 @@ public final class RaftMessageCodec {
 
     private static <T> T byOrdinal(T[] types, long number, String kind) {
         if (number < 0 || number >= types.length) {
-            throw new IllegalArgumentException(kind + " of the unknown type " + number);
+            throw new IllegalArgumentException("unknown " + kind + " type " + number);
         }
         return types[(int) number];
     }

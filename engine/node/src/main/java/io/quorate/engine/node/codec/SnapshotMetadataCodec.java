@@ -8,7 +8,7 @@ import io.quorate.engine.raft.protocol.Snapshot;
 
 import java.io.IOException;
 
-/** What a message says of a snapshot, as etcd's {@code raftpb.Snapshot}. */
+/** Encodes the snapshot field of a Raft message as etcd's {@code raftpb.Snapshot}. */
 final class SnapshotMetadataCodec {
     private SnapshotMetadataCodec() {}
 
@@ -29,7 +29,10 @@ final class SnapshotMetadataCodec {
                 .toByteArray();
     }
 
-    /** Null for the empty snapshot that etcd 3.5 puts into each of its messages. */
+    /**
+     * Decodes a snapshot. Returns null for the empty snapshot that etcd 3.5 includes in every
+     * message.
+     */
     static Snapshot decode(byte[] bytes) throws IOException {
         var snapshot = io.quorate.api.proto.raft.Snapshot.parseFrom(bytes);
         SnapshotMetadata metadata = snapshot.getMetadata();

@@ -6,7 +6,7 @@ import io.quorate.engine.v2store.V2Command.Precondition;
 
 import java.util.Optional;
 
-/** Commands of the v2 API as etcd had them in its log, by their HTTP methods. */
+/** Encodes v2 API commands in etcd's log format, which identifies them by HTTP method. */
 final class V2CommandCodec {
     private static final String PUT = "PUT";
     private static final String POST = "POST";
@@ -67,7 +67,9 @@ final class V2CommandCodec {
     }
 
     /**
-     * @throws IllegalArgumentException for a method that changes nothing
+     * Decodes a v2 request.
+     *
+     * @throws IllegalArgumentException if its method is not a write
      */
     static V2Command decode(Request request) {
         var expected = new Precondition(request.getPrevValue(), request.getPrevIndex());
@@ -102,7 +104,7 @@ final class V2CommandCodec {
             case SYNC -> new V2Command.Expire(request.getTime());
             default ->
                     throw new IllegalArgumentException(
-                            "the method " + request.getMethod() + " of the v2 API in the log");
+                            "unsupported v2 method " + request.getMethod() + " in the log");
         };
     }
 }

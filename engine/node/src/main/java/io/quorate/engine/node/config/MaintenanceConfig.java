@@ -3,14 +3,14 @@ package io.quorate.engine.node.config;
 import java.time.Duration;
 
 /**
- * How a replica looks after its state.
+ * The quota, compaction and corruption check settings of a member.
  *
- * @param quotaBytes size of the state at which nothing that adds to it is taken (SE-44): 0 for
- *     {@link #DEFAULT_QUOTA_BYTES}, negative for no limit
- * @param autoCompaction which history is compacted away without being asked
- * @param corruptCheck when this replica compares itself with the others
- * @param compactionThrottle how much of the member a running compaction takes
- * @param slowApplyThreshold a command whose apply takes longer is logged
+ * @param quotaBytes the state size at which commands that add data are rejected; 0 for {@link
+ *     #DEFAULT_QUOTA_BYTES}, negative for no limit
+ * @param autoCompaction the automatic compaction policy
+ * @param corruptCheck when to compare this member's hashes with its peers'
+ * @param compactionThrottle throttles a running compaction
+ * @param slowApplyThreshold applies that take longer are logged
  */
 public record MaintenanceConfig(
         long quotaBytes,
@@ -21,7 +21,7 @@ public record MaintenanceConfig(
     public static final long DEFAULT_QUOTA_BYTES = 2L << 30;
     public static final Duration DEFAULT_SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
 
-    /** etcd's defaults: nothing by itself. */
+    /** etcd's defaults: no automatic compaction and no corruption checks. */
     public static final MaintenanceConfig DEFAULT =
             new MaintenanceConfig(
                     0,
@@ -30,52 +30,53 @@ public record MaintenanceConfig(
                     CompactionThrottle.DEFAULT,
                     DEFAULT_SLOW_APPLY_THRESHOLD);
 
-    /** The limit itself; negative for none. */
+    /** Returns the quota in bytes, or a negative number if there is none. */
     public long effectiveQuotaBytes() {
         return quotaBytes == 0 ? DEFAULT_QUOTA_BYTES : quotaBytes;
     }
 
-    /** Which history goes by itself (SE-60 to SE-62). */
+    /** An automatic compaction policy. */
     public sealed interface AutoCompaction {
         record Off() implements AutoCompaction {}
 
         /**
-         * What is older than the period.
+         * Retains the history of a time period.
          *
-         * @param period positive
+         * @param period must be positive
          */
         record Periodic(Duration period) implements AutoCompaction {
             public Periodic {
                 if (!period.isPositive()) {
-                    throw new IllegalArgumentException("the period is " + period);
+                    throw new IllegalArgumentException("period must be positive: " + period);
                 }
             }
         }
 
         /**
-         * What lies more than so many revisions back.
+         * Retains a number of revisions.
          *
-         * @param retained 1 or more
+         * @param retained must be at least 1
          */
         record Revisions(long retained) implements AutoCompaction {
             public Revisions {
                 if (retained < 1) {
-                    throw new IllegalArgumentException("retained is " + retained + ", below 1");
+                    throw new IllegalArgumentException(
+                            "retained revisions must be at least 1: " + retained);
                 }
             }
         }
     }
 
     /**
-     * Steps of a compaction (SE-12): commands are applied between them, and in the pauses it leaves
-     * the processors and the disk to them.
+     * Throttles compaction. It runs in steps with pauses between them, which leave CPU and disk to
+     * other commands.
      *
-     * @param batchLimit that one step reads or removes at most, 1 or more
-     * @param pause after each step, at least; never below {@link #PAUSE_FACTOR} times the step
-     *     unless the next compaction waits already; zero for none at all
+     * @param batchLimit the maximum number of records that one step reads or deletes; at least 1
+     * @param pause the minimum pause after a step, or zero for none. It is extended to {@link
+     *     #PAUSE_FACTOR} times the duration of the step, unless another compaction is waiting
      */
     public record CompactionThrottle(int batchLimit, Duration pause) {
-        /** etcd's. */
+        /** etcd's defaults. */
         public static final CompactionThrottle DEFAULT =
                 new CompactionThrottle(1000, Duration.ofMillis(10));
 
@@ -83,18 +84,18 @@ public record MaintenanceConfig(
 
         public CompactionThrottle {
             if (batchLimit < 1) {
-                throw new IllegalArgumentException("rows is " + batchLimit + ", below 1");
+                throw new IllegalArgumentException("batch limit must be at least 1: " + batchLimit);
             }
             if (pause.isNegative()) {
-                throw new IllegalArgumentException("the pause is " + pause);
+                throw new IllegalArgumentException("pause must not be negative: " + pause);
             }
         }
 
         /**
-         * Nanoseconds of the pause after a step that took so many.
+         * Returns the pause in nanoseconds after a step of the given duration.
          *
-         * @param backlogged whether the next compaction waits: writes that outrun the removal of
-         *     their history for good would fill the disk
+         * @param backlogged whether another compaction is waiting; if writes permanently outpaced
+         *     compaction, the disk would fill up
          */
         public long pauseNanos(long stepNanos, boolean backlogged) {
             return pause.isZero() || backlogged
@@ -104,12 +105,12 @@ public record MaintenanceConfig(
     }
 
     /**
-     * Comparisons with the other members (SE-65 to SE-67).
+     * The schedule of corruption checks.
      *
-     * @param initial whether the start compares, and fails when members differ
-     * @param period of the leader's comparison of current states; zero for never
-     * @param compactionPeriod of the leader's comparison of what members remember of compactions;
-     *     zero for never
+     * @param initial whether to compare hashes at startup, and fail if they differ
+     * @param period the interval at which the leader compares current hashes; zero to disable
+     * @param compactionPeriod the interval at which the leader compares compaction hashes; zero to
+     *     disable
      */
     public record CorruptCheck(boolean initial, Duration period, Duration compactionPeriod) {
         public static final CorruptCheck OFF =

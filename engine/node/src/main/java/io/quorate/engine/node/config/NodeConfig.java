@@ -7,27 +7,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Settings of one replica.
+ * The settings of one member.
  *
- * @param name of this member
- * @param clientUrls where clients reach it, published to the cluster
- * @param peerUrls where other members reach it
- * @param initialCluster peer URLs by member name, this member among them by its URLs or else by its
- *     name; read for a new data directory only (CS-03)
- * @param clusterToken tells clusters with the same URLs apart (ID-02)
- * @param snapshotCount applied entries between two checkpoints of the state
- * @param checkpointBytes what they must have in sum as well, in bytes of entries; {@value
- *     #MAX_SNAPSHOT_COUNT_FACTOR} times {@code snapshotCount} is enough without it
- * @param catchUpEntries entries kept in the log behind a checkpoint, for slow followers
- * @param maxLogBytes size of the log, in bytes, that brings the next checkpoint forward
- * @param tick heartbeat interval
- * @param electionTicks ticks without a leader before an election
- * @param maxRequestBytes largest encoded proposal (SE-40)
- * @param preVote whether elections ask first without raising the term
- * @param leaseCheckpoint whether what is left of long leases is kept in the log, so that a change
- *     of leader does not begin them anew (SE-74)
- * @param maintenance how it looks after its state
- * @param tokens what users who have shown their password get
+ * @param name the member name
+ * @param clientUrls the client URLs to publish to the cluster
+ * @param peerUrls the advertised peer URLs
+ * @param initialCluster peer URLs by member name, used only with a new data directory; this member
+ *     is identified by its URLs, or else by its name
+ * @param clusterToken the initial cluster token, which distinguishes clusters with the same URLs
+ * @param snapshotCount the number of applied entries between checkpoints of the state
+ * @param checkpointBytes the minimum total size of those entries; ignored after {@value
+ *     #MAX_SNAPSHOT_COUNT_FACTOR} times {@code snapshotCount} entries
+ * @param catchUpEntries the number of entries retained before a checkpoint, for slow followers
+ * @param maxLogBytes the log size in bytes that triggers an early checkpoint
+ * @param tick the heartbeat interval
+ * @param electionTicks the election timeout in ticks
+ * @param maxRequestBytes the maximum size of an encoded proposal
+ * @param preVote whether to use Raft's pre-vote phase
+ * @param leaseCheckpoint whether to replicate the remaining TTL of long leases, so that a leader
+ *     change does not reset it
+ * @param maintenance the quota, compaction and corruption check settings
+ * @param tokens the kind of token issued to authenticated users
  */
 public record NodeConfig(
         String name,
@@ -55,14 +55,16 @@ public record NodeConfig(
     public static final int DEFAULT_MAX_REQUEST_BYTES = 1536 * 1024;
 
     /**
-     * A start replays what was applied since the last checkpoint: no more entries than this makes.
+     * Bounds the replay at startup: a checkpoint is due after this multiple of the snapshot count,
+     * however small the entries are.
      */
     public static final int MAX_SNAPSHOT_COUNT_FACTOR = 20;
 
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * With etcd's defaults for upkeep and tokens, and checkpoints by the count of entries alone.
+     * Creates a configuration with etcd's defaults for maintenance and tokens. Checkpoints depend
+     * on the entry count only.
      */
     public NodeConfig(
             String name,
@@ -97,12 +99,12 @@ public record NodeConfig(
                 TokenConfig.DEFAULT);
     }
 
-    /** The same with another upkeep. */
+    /** Returns a copy with other maintenance settings. */
     public NodeConfig with(MaintenanceConfig other) {
         return with(other, tokens);
     }
 
-    /** The same with other tokens. */
+    /** Returns a copy with another token kind. */
     public NodeConfig with(TokenConfig other) {
         return with(maintenance, other);
     }
@@ -127,23 +129,23 @@ public record NodeConfig(
                 newTokens);
     }
 
-    /** How long a member waits for a leader before it stands for election itself, at least. */
+    /** Returns the minimum time without a leader after which a member campaigns. */
     public Duration electionTimeout() {
         return tick.multipliedBy(electionTicks);
     }
 
-    /** How long a caller waits for the cluster (SE-23): long enough for two elections. */
+    /** Returns the timeout of proposals and reads, which allows for two elections. */
     public Duration requestTimeout() {
         return BASE_TIMEOUT.plus(electionTimeout().multipliedBy(2));
     }
 
-    /** The shortest lease, in seconds: one and a half election timeouts (LE-04). */
+    /** Returns the minimum lease TTL in seconds: 1.5 election timeouts, rounded up. */
     public long minLeaseTtl() {
         Duration min = tick.multipliedBy(3L * electionTicks / 2);
         return min.plusNanos(999_999_999).toSeconds();
     }
 
-    /** A cluster of one with etcd's defaults. */
+    /** Returns the configuration of a single-member cluster with etcd's defaults. */
     public static NodeConfig single(
             String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
         return new NodeConfig(

@@ -4,9 +4,9 @@ import io.quorate.api.proto.EtcdRelease;
 
 import java.util.Arrays;
 
-/** The etcd release whose behaviour this server has. */
+/** The etcd version that this server implements, and helpers for version strings. */
 public final class ServerVersion {
-    /** Reported to clients as the server's version. */
+    /** The server version reported to clients. */
     public static final String ETCD = EtcdRelease.VERSION;
 
     /** The cluster version that a leader of this release sets. */
@@ -14,13 +14,19 @@ public final class ServerVersion {
 
     private ServerVersion() {}
 
-    /** {@code 3.7} of {@code 3.7.0}; other texts as they are. */
+    /**
+     * Returns {@code 3.7} for {@code 3.7.0}. Strings with fewer than two dots are returned
+     * unchanged.
+     */
     public static String majorMinor(String version) {
         int dot = version.lastIndexOf('.');
         return dot > version.indexOf('.') ? version.substring(0, dot) : version;
     }
 
-    /** Whether one version is older than the other; the empty version is the oldest. */
+    /**
+     * Returns whether {@code version} is older than {@code other}. The empty string is the oldest
+     * version.
+     */
     public static boolean isOlder(String version, String other) {
         if (version.isEmpty() || other.isEmpty()) {
             return version.isEmpty() && !other.isEmpty();

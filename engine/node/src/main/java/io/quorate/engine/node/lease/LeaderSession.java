@@ -29,7 +29,7 @@ import java.util.concurrent.Executor;
  * unreachable, is no longer the leader, or cannot decide yet.
  */
 final class LeaderSession {
-    /** Batches in flight. With two, one slow response does not hold up all renewals. */
+    /** With two batches in flight, one slow response does not block all renewals. */
     private static final int MAX_BATCHES_IN_FLIGHT = 2;
 
     /** Renewals that wait to be sent; further ones fail with TOO_MANY_REQUESTS. */
@@ -53,9 +53,11 @@ final class LeaderSession {
     private record Renewal(long lease, CompletableFuture<Long> ttl) {}
 
     /**
+     * Creates a session.
+     *
      * @param renewals a connection pool that other requests cannot exhaust
-     * @param queries for time-to-live requests
-     * @param executor runs each task on a thread of its own, which may be interrupted
+     * @param queries the client for time-to-live requests
+     * @param executor runs each task on its own thread, which may be interrupted
      */
     LeaderSession(
             Member leader, PeerHttpClient renewals, PeerHttpClient queries, Executor executor) {
@@ -172,7 +174,9 @@ final class LeaderSession {
             if (ttls[i] >= 0) {
                 batch.get(i).ttl.complete(ttls[i]);
             } else {
-                if (undecided == null) undecided = new IOException("the leader cannot decide yet");
+                if (undecided == null) {
+                    undecided = new IOException("the leader deferred the renewal");
+                }
                 batch.get(i).ttl.completeExceptionally(undecided);
             }
         }

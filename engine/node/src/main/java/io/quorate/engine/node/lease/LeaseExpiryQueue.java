@@ -14,21 +14,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The time of all leases during one term that this member leads. Ends with the leadership and never
- * comes back: the next leader begins to count anew (SE-72).
+ * Tracks the deadlines of all leases during one term of leadership. It is discarded when leadership
+ * ends; the next leader starts with new deadlines.
  *
- * <p>A renewal only writes the deadline of its timer. The queue keeps the deadline that it knew and
- * looks again when that has come, so that a lease that lives on costs the queue one step for each
- * TTL, however often it is renewed.
+ * <p>A renewal only updates the deadline in its timer. The queue keeps the old deadline and
+ * reschedules the lease when that is reached, so a lease costs one queue operation per TTL however
+ * often it is renewed.
  *
- * <p>Any thread. The leases of the state are added by {@link #load} while the apply thread adds new
- * ones and takes revoked ones away; the thread that comes second finds what the first has done.
+ * <p>Thread-safe. {@link #load} runs concurrently with the apply thread, which adds and removes
+ * leases; each tolerates what the other has already done.
  */
 final class LeaseExpiryQueue {
-    /** Leases that may pile up without being spread out (SE-72). */
+    /** With at least this many leases, a new leader spreads their deadlines. */
     private static final int SPREAD_THRESHOLD = 1000;
 
-    /** Most leases of the state that may end in the same second, below the rate of revokes. */
+    /** Maximum number of loaded leases that expire in one second; below the revocation rate. */
     private static final int MAX_EXPIRIES_PER_SECOND = 750;
 
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -39,12 +39,14 @@ final class LeaseExpiryQueue {
     private final Map<Long, LeaseTimer> timers = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-    // Both guarded by the monitor.
+    // Both guarded by this.
     private final PriorityQueue<Scheduled> expiries = new PriorityQueue<>(Scheduled.EARLIEST);
     private final PriorityQueue<Scheduled> checkpoints = new PriorityQueue<>(Scheduled.EARLIEST);
 
     /**
-     * @param checkpointIntervalNanos interval of checkpoints, 0 for none
+     * Creates an empty queue.
+     *
+     * @param checkpointIntervalNanos the checkpoint interval, or 0 to disable checkpoints
      */
     LeaseExpiryQueue(long term, StateMachine state, long checkpointIntervalNanos) {
         this.term = term;
@@ -56,7 +58,7 @@ final class LeaseExpiryQueue {
         return term;
     }
 
-    /** Completes when this member does not lead any more. */
+    /** Returns a future that completes when this member loses leadership. */
     CompletableFuture<Void> whenClosed() {
         return closed;
     }
@@ -70,8 +72,8 @@ final class LeaseExpiryQueue {
     }
 
     /**
-     * Begins to count for all leases of the state: each gets what it was granted or had left at its
-     * last checkpoint, and the time in which nobody led.
+     * Starts timers for all leases in the state. Each gets its granted or last checkpointed TTL,
+     * plus one election timeout for the time without a leader.
      */
     void load(long now, long electionTimeoutNanos) {
         List<Lease> leases = state.leases();
@@ -89,7 +91,7 @@ final class LeaseExpiryQueue {
         }
     }
 
-    /** Begins to count for a lease, unless that was done or it is gone. */
+    /** Starts a timer for a lease, unless it has one or has been revoked. */
     void track(Lease lease, long deadline, long now) {
         LeaseTimer timer = new LeaseTimer(lease.id(), lease.ttl(), deadline);
         synchronized (this) {
@@ -109,7 +111,7 @@ final class LeaseExpiryQueue {
         }
     }
 
-    /** The lease is gone from the state. */
+    /** Removes the timer of a revoked lease. */
     void untrack(long id) {
         LeaseTimer timer;
         synchronized (this) {
@@ -120,12 +122,12 @@ final class LeaseExpiryQueue {
         }
     }
 
-    /** The timer of a lease, or null. */
+    /** Returns the timer of a lease, or null. */
     LeaseTimer timer(long id) {
         return timers.get(id);
     }
 
-    /** Takes leases that are over, earliest first; none of them is renewed after that. */
+    /** Removes and returns expired leases, earliest first. They can no longer be renewed. */
     synchronized List<LeaseTimer> pollExpired(long now, int limit) {
         List<LeaseTimer> expired = new ArrayList<>();
         while (expired.size() < limit && Scheduled.isAnyDue(expiries, now)) {
@@ -142,12 +144,12 @@ final class LeaseExpiryQueue {
         return expired;
     }
 
-    /** An expired lease could not be revoked; it is taken again at this time. */
+    /** Reschedules an expired lease whose revocation failed. */
     synchronized void retry(LeaseTimer timer, long time) {
         expiries.add(new Scheduled(timer, time));
     }
 
-    /** What is left of leases whose checkpoint is due, the seconds rounded up (SE-74). */
+    /** Returns the remaining TTLs, in seconds rounded up, of the leases whose checkpoint is due. */
     synchronized List<Command.Checkpoint> pollCheckpoints(long now, int limit) {
         List<Command.Checkpoint> due = new ArrayList<>();
         while (due.size() < limit && Scheduled.isAnyDue(checkpoints, now)) {
@@ -166,7 +168,7 @@ final class LeaseExpiryQueue {
     }
 
     private record Scheduled(LeaseTimer timer, long time) {
-        /** Times of the monotonic clock may wrap around. */
+        /** Compares by difference, because the monotonic clock may wrap around. */
         static final Comparator<Scheduled> EARLIEST = (a, b) -> Long.signum(a.time - b.time);
 
         static boolean isAnyDue(PriorityQueue<Scheduled> queue, long now) {

@@ -6,6 +6,8 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Queue;
@@ -18,9 +20,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Answers of the leader about leases, for whom any member is asked (LE-09, LE-11): its own lessor
- * answers while it leads, else the leader is asked by its peer addresses. A question whose leader
- * goes away, or that finds none, is put again at each tick until its time is over. Any thread.
+ * Routes lease requests to the current leader: to the local {@link Lessor} if this member leads,
+ * and otherwise to the leader's peer URLs. If there is no leader or it changes, a request is
+ * retried at each tick until it times out. Thread-safe.
  */
 public final class LeaseForwarder {
     private final Lessor lessor;
@@ -35,14 +37,16 @@ public final class LeaseForwarder {
     private volatile boolean closed;
 
     /** Null while no request was forwarded to the current leader. Guarded by this. */
-    private LeaderSession session;
+    private @Nullable LeaderSession session;
 
     /**
-     * @param renewals forwards renewals, and nothing else
-     * @param queries forwards time-to-live requests
-     * @param requestTimeoutNanos how long a caller waits
-     * @param electionTimeoutNanos how long this member is asked before it is looked for a leader
-     *     again
+     * Creates a forwarder.
+     *
+     * @param renewals the client that is reserved for renewals
+     * @param queries the client for time-to-live requests
+     * @param requestTimeoutNanos the overall timeout of a request
+     * @param electionTimeoutNanos how long to wait for the local lessor before looking up the
+     *     leader again
      */
     public LeaseForwarder(
             Lessor lessor,
@@ -64,23 +68,26 @@ public final class LeaseForwarder {
     }
 
     /**
-     * @param isLeader whether this member leads
-     * @param leader the member that does, as far as known
-     * @param readBarrier completes when this member has applied what was acknowledged before
+     * The member's view of the leadership.
+     *
+     * @param isLeader whether this member is the leader
+     * @param leader the current leader, if known
+     * @param readBarrier returns a future that completes when this member has applied all writes
+     *     acknowledged so far
      */
     public record Leadership(
             java.util.function.BooleanSupplier isLeader,
             Supplier<Optional<Member>> leader,
             Supplier<CompletableFuture<Void>> readBarrier) {}
 
-    /** As {@link Lessor#renew}, by the leader of the moment. */
+    /** Renews a lease on the current leader; see {@link Lessor#renew}. */
     CompletableFuture<Long> renew(long id) {
         return submit(deadline -> lessor.renew(id, deadline), leader -> leader.renew(id));
     }
 
     /**
-     * As {@link Lessor#timeToLive}, by the leader of the moment; this member has then applied what
-     * the leader had when it answered.
+     * Queries a lease on the current leader; see {@link Lessor#timeToLive}. When the future
+     * completes, the local state is at least as recent as the response.
      */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
         return submit(
@@ -104,7 +111,7 @@ public final class LeaseForwarder {
         return request.future;
     }
 
-    /** A tick of raft's clock. Any thread. */
+    /** Retries the queued requests. Called at each Raft tick. */
     void tick() {
         closeStaleSession();
         for (int remaining = retryQueue.size(); remaining > 0; remaining--) {
@@ -116,7 +123,7 @@ public final class LeaseForwarder {
         }
     }
 
-    /** Callers that wait for a leader get STOPPED. */
+    /** Fails the requests that are waiting for a leader with STOPPED. */
     void stop() {
         closed = true;
         tick();
@@ -176,7 +183,7 @@ public final class LeaseForwarder {
         }
     }
 
-    /** Whether another leader, or the same a bit later, may answer. */
+    /** Returns whether a retry, with the same or another leader, may succeed. */
     private static boolean isRetriable(EtcdError error) {
         return error == EtcdError.TIMEOUT
                 || error == EtcdError.LEADER_CHANGED
@@ -189,7 +196,7 @@ public final class LeaseForwarder {
             return;
         }
         retryQueue.add(request);
-        // After the add, so that either this or stop sees the other.
+        // Checked after the add, so that a concurrent stop() cannot miss the request.
         if (closed && retryQueue.remove(request)) {
             request.future.completeExceptionally(EtcdError.STOPPED.exception());
         }

@@ -16,9 +16,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Leases as this member's callers and the other members see them. A grant is a proposal; how long a
- * lease still lives only the leader knows: a caller is answered by whichever member leads, another
- * member only while this one does. Any thread.
+ * The entry point for lease requests. A grant is an ordinary proposal, but only the leader knows
+ * the remaining TTL. Requests from clients are routed to the current leader; requests from peers
+ * are served only while this member is the leader. Thread-safe.
+ *
+ * <p>The lease methods of {@code Node} delegate here and document the possible errors.
  */
 public final class LeaseManager {
     /** In the response to a batch: the follower should retry this renewal. */
@@ -34,10 +36,12 @@ public final class LeaseManager {
     private final LongSupplier nanoTime;
 
     /**
-     * @param ids of leases whose callers name none; the sign does not count
-     * @param proposer as {@link io.quorate.engine.node.Node#propose(Command, Caller)}
-     * @param forwarder to the leader of the moment; empty for a cluster of one without a network
-     * @param isLeader whether this member leads
+     * Creates a manager.
+     *
+     * @param ids generates lease IDs when the caller gives none; the sign bit is cleared
+     * @param proposer proposes a command on behalf of a caller
+     * @param forwarder routes requests to the leader; empty for a standalone member
+     * @param isLeader whether this member is the leader
      */
     public LeaseManager(
             NodeConfig config,
@@ -58,7 +62,7 @@ public final class LeaseManager {
         this.nanoTime = nanoTime;
     }
 
-    /** As {@link io.quorate.engine.node.Node#grantLease(long, long, Caller)}. */
+    /** Grants a lease, generating an ID if {@code id} is 0 and raising the TTL to the minimum. */
     public CompletableFuture<Result> grant(long id, long ttlSeconds, Caller caller) {
         long leaseId = id;
         while (leaseId == 0) {
@@ -68,24 +72,24 @@ public final class LeaseManager {
         return proposer.apply(new Command.LeaseGrant(leaseId, ttl), caller);
     }
 
-    /** As {@link io.quorate.engine.node.Node#renewLease}. */
+    /** Renews a lease on the current leader. */
     public CompletableFuture<Long> renew(long id) {
         return forwarder.map(leader -> leader.renew(id)).orElseGet(() -> lessor.renew(id));
     }
 
-    /** As {@link io.quorate.engine.node.Node#leaseTimeToLive}. */
+    /** Queries the time to live of a lease on the current leader. */
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
         return forwarder
                 .map(leader -> leader.timeToLive(id))
                 .orElseGet(() -> lessor.timeToLive(id));
     }
 
-    /** As {@link io.quorate.engine.node.Node#leases}. */
+    /** Returns the IDs of all leases. */
     public List<Long> ids() {
         return lessor.ids();
     }
 
-    /** As {@link io.quorate.engine.node.Node#handleLeaseRenewal}. */
+    /** Handles a renewal that a follower forwarded. */
     public CompletableFuture<byte[]> handleRenewal(byte[] request) {
         long id = LeaseMessageCodec.decodeRenewRequest(request);
         return requireLeader()
@@ -98,7 +102,7 @@ public final class LeaseManager {
                 });
     }
 
-    /** As {@link io.quorate.engine.node.Node#renewLeaseBatch}. */
+    /** Handles a batch of renewals that a follower forwarded. */
     public CompletableFuture<byte[]> renewBatch(byte[] request) {
         long[] batch = LeaseMessageCodec.decodeBatchRequest(request);
         return requireLeader()
@@ -122,7 +126,7 @@ public final class LeaseManager {
                 : lessor.renew(id, deadline).exceptionally(failure -> RETRY);
     }
 
-    /** As {@link io.quorate.engine.node.Node#handleLeaseTimeToLive}. */
+    /** Handles a time-to-live query that a follower forwarded. */
     public CompletableFuture<byte[]> handleTimeToLive(byte[] request) {
         LeaseMessageCodec.TimeToLiveRequest query =
                 LeaseMessageCodec.decodeTimeToLiveRequest(request);
@@ -140,18 +144,21 @@ public final class LeaseManager {
                 : CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception());
     }
 
-    /** A member that leads no more is not to be waited for: its callers find the next one. */
+    /**
+     * Returns a short deadline, so that a follower does not wait on a deposed leader and retries
+     * with the new one.
+     */
     private long forwardedDeadline() {
         return nanoTime.getAsLong() + config.electionTimeout().toNanos();
     }
 
-    /** A tick of raft's clock. */
+    /** Called at each Raft tick. */
     public void tick() {
         lessor.tick();
         forwarder.ifPresent(LeaseForwarder::tick);
     }
 
-    /** The member ends; callers that wait get STOPPED. */
+    /** Fails the pending requests with STOPPED. */
     public void stop() {
         lessor.stop();
         forwarder.ifPresent(LeaseForwarder::stop);

@@ -15,9 +15,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** What members ask the leader about leases, in the messages that etcd's members use (LE-09). */
+/**
+ * Encodes the lease requests that followers forward to the leader, and their responses, in etcd's
+ * wire format.
+ */
 final class LeaseMessageCodec {
-    /** Leases in one batch, at most; the request is then 32 KiB. */
+    /** Maximum number of leases per batch, which makes a request of 32 KiB. */
     static final int MAX_BATCH_SIZE = 4096;
 
     private LeaseMessageCodec() {}
@@ -48,7 +51,8 @@ final class LeaseMessageCodec {
     /** Decodes the response to a batch request with {@code count} leases. */
     static long[] decodeBatchResponse(byte[] response, int count) throws IOException {
         if (response.length != count * Long.BYTES) {
-            throw new IOException(response.length + " bytes of response to " + count + " renewals");
+            throw new IOException(
+                    "batch response has " + response.length + " bytes for " + count + " renewals");
         }
         return longs(response);
     }
@@ -64,9 +68,9 @@ final class LeaseMessageCodec {
     }
 
     /**
-     * The lease of a request for its renewal.
+     * Returns the lease ID in a renewal request.
      *
-     * @throws IllegalArgumentException for other bytes
+     * @throws IllegalArgumentException if the request is malformed
      */
     static long decodeRenewRequest(byte[] request) {
         try {
@@ -80,7 +84,7 @@ final class LeaseMessageCodec {
         return LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build().toByteArray();
     }
 
-    /** The seconds that a renewed lease lives on. */
+    /** Returns the TTL in a renewal response, in seconds. */
     static long decodeRenewResponse(byte[] response) throws IOException {
         return LeaseKeepAliveResponse.parseFrom(response).getTTL();
     }
@@ -93,14 +97,16 @@ final class LeaseMessageCodec {
     }
 
     /**
-     * What a member wants to know of a lease.
+     * A decoded time-to-live request.
      *
-     * @param keys whether its keys too
+     * @param keys whether to return the attached keys
      */
     record TimeToLiveRequest(long id, boolean keys) {}
 
     /**
-     * @throws IllegalArgumentException for other bytes
+     * Decodes a time-to-live request.
+     *
+     * @throws IllegalArgumentException if the request is malformed
      */
     static TimeToLiveRequest decodeTimeToLiveRequest(byte[] request) {
         try {

@@ -4,9 +4,9 @@ import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 
-/** Leases as a member counts them, under etcd's names (ME-32). Any thread. */
+/** Lease metrics under etcd's names. Thread-safe. */
 public final class LeaseMetrics {
-    /** A second to three months. */
+    /** From one second to three months. */
     private static final double[] TTL_BUCKETS = Histogram.exponential(1, 2, 24);
 
     private final Counter granted;
@@ -39,13 +39,13 @@ public final class LeaseMetrics {
                         TTL_BUCKETS);
     }
 
-    /** A lease of so many seconds was granted. */
+    /** Records a grant with a TTL in seconds. */
     public void granted(long ttl) {
         granted.increment();
         ttls.observe(ttl);
     }
 
-    /** A lease was revoked. */
+    /** Records a revocation. */
     public void revoked() {
         revoked.increment();
     }

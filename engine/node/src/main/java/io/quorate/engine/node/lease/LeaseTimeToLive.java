@@ -1,9 +1,11 @@
 package io.quorate.engine.node.lease;
 
 /**
- * How long a lease lives, as its leader counts.
+ * The time to live of a lease, as tracked by the leader.
  *
- * @param grantedTtl seconds granted
- * @param remainingTtl whole seconds left, 0 when it is over and about to be revoked (SE-82)
+ * @param id the lease ID
+ * @param grantedTtl the granted TTL in seconds
+ * @param remainingTtl the remaining TTL in seconds, rounded down; 0 if the lease has expired and
+ *     awaits revocation
  */
 public record LeaseTimeToLive(long id, long grantedTtl, long remainingTtl) {}

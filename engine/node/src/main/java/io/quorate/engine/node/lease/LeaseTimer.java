@@ -1,18 +1,19 @@
 package io.quorate.engine.node.lease;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long one lease still lives, while this member leads.
+ * Tracks the expiry of one lease on the leader.
  *
  * <pre>
- * running   --renew-->   running   --expire, after the deadline-->   expired   --end-->   ended
+ * running  --renew-->  running  --expire, after the deadline-->  expired  --markRevoked-->  revoked
  * </pre>
  *
- * A renewal and the decision that the lease is over exclude each other: a lease that was found
- * expired is never renewed, and one that was renewed in time is not revoked for the time before.
- * Any thread.
+ * Renewal and expiry are mutually exclusive: an expired lease is never renewed, and a lease that
+ * was renewed in time is not revoked for its old deadline. Thread-safe.
  */
 final class LeaseTimer {
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -22,11 +23,13 @@ final class LeaseTimer {
     private long deadline;
     private boolean expired;
     private boolean revoked;
-    private CompletableFuture<Void> revocation;
+    private @Nullable CompletableFuture<Void> revocation;
 
     /**
-     * @param ttl seconds that a renewal gives
-     * @param deadline end of life, by the monotonic clock
+     * Creates a running timer.
+     *
+     * @param ttl the TTL in seconds that a renewal restores
+     * @param deadline the expiry time, in nanoseconds of the monotonic clock
      */
     LeaseTimer(long id, long ttl, long deadline) {
         this.id = id;
@@ -38,7 +41,7 @@ final class LeaseTimer {
         return id;
     }
 
-    /** Seconds. */
+    /** Returns the granted TTL in seconds. */
     long ttl() {
         return ttl;
     }
@@ -51,7 +54,7 @@ final class LeaseTimer {
         return expired || deadline - now <= 0;
     }
 
-    /** False when it is too late. */
+    /** Extends the deadline. Returns false if it has already passed. */
     synchronized boolean renew(long now) {
         if (isDue(now)) {
             return false;
@@ -60,18 +63,21 @@ final class LeaseTimer {
         return true;
     }
 
-    /** False when the lease was renewed meanwhile; else it cannot be renewed any more. */
+    /**
+     * Marks the lease as expired if its deadline has passed. Returns false if it was renewed in
+     * time.
+     */
     synchronized boolean expire(long now) {
         expired |= deadline - now <= 0;
         return expired;
     }
 
-    /** Whole seconds left, 0 when it is due (SE-82). */
+    /** Returns the remaining TTL in seconds, rounded down, or 0 if the deadline has passed. */
     synchronized long remainingSeconds(long now) {
         return Math.max(0, (deadline - now) / NANOS_PER_SECOND);
     }
 
-    /** The lease is revoked. */
+    /** Marks the lease as revoked. */
     void markRevoked() {
         CompletableFuture<Void> waiting;
         synchronized (this) {
@@ -87,7 +93,7 @@ final class LeaseTimer {
         return revoked;
     }
 
-    /** Completes with {@link #revocation()}. */
+    /** Returns a future that completes on {@link #markRevoked()}. */
     synchronized CompletableFuture<Void> whenRevoked() {
         if (revoked) {
             return CompletableFuture.completedFuture(null);

@@ -12,6 +12,8 @@ import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -27,31 +29,30 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when leases are over (SE-70..SE-77). Time is counted by the leader alone and never goes
- * into the log; what goes there is the decision, as {@link Command.LeaseRevoke}.
+ * Expires leases on the leader. Deadlines are local to the leader and are never replicated; only
+ * the decision is, as a {@link Command.LeaseRevoke}.
  *
  * <pre>
- * following   --lead: own term applied-->   filling   --all leases have a timer-->   serving
- *     ^------------------------------ follow ----------------------------------------'
+ * follower   --promote: own term applied-->   loading   --all leases have a timer-->   serving
+ *     ^------------------------------- demote -------------------------------------------'
  * </pre>
  *
- * <p>Two rules keep a leader that was deposed without knowing it from doing harm (T13):
+ * <p>Two rules make a deposed leader harmless:
  *
  * <ul>
- *   <li>A revoke is proposed for one term. Raft takes it only while this member leads that term, so
- *       it is never forwarded to a later leader, and what this member appends to its own log after
- *       its deposition is never committed.
- *   <li>A leader renews only when it has applied the first entry of its own term. All revokes of
- *       earlier leaders that will ever be applied are applied by then.
+ *   <li>Each revocation is bound to a term. Raft accepts it only while this member is the leader of
+ *       that term, so it is never forwarded to a later leader, and entries that a deposed leader
+ *       appends are never committed.
+ *   <li>A leader renews leases only after it has applied the first entry of its own term. By then,
+ *       every revocation by an earlier leader that will ever be applied has been applied.
  * </ul>
  *
- * <p>A renewal by a leader that is cut off lasts as long as that leader believes in itself, which
- * the check of the quorum bounds by one election timeout; that is what the next leader adds to each
- * lease. A process that was stopped as a whole sees that it has not ticked, and asks the quorum
- * first.
+ * <p>A partitioned leader keeps renewing until check-quorum makes it step down, after at most one
+ * election timeout. The next leader adds that time to every lease. A process that was paused
+ * notices the missed ticks and confirms its leadership with a quorum before it renews.
  *
- * <p>The lessor thread makes the rounds; renewals and questions come from any thread, and {@link
- * #applied} from the apply thread.
+ * <p>The lessor thread scans for expired leases. Renewals and queries may come from any thread;
+ * {@link #applied} is called on the apply thread.
  */
 public final class Lessor implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -74,19 +75,19 @@ public final class Lessor implements EventLoop {
     private final AtomicBoolean tickPosted = new AtomicBoolean();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
-    /** The tenure that hears of changes of the state. */
-    private volatile LeaseExpiryQueue trackingQueue;
+    /** The queue that tracks applied grants and revocations; null on a follower. */
+    private volatile @Nullable LeaseExpiryQueue trackingQueue;
 
-    /** The same when it has all leases, so that it can answer. */
-    private volatile LeaseExpiryQueue servingQueue;
+    /** The same queue once it has loaded all leases and can serve requests. */
+    private volatile @Nullable LeaseExpiryQueue servingQueue;
 
     private volatile long lastTick;
     private volatile boolean closed;
 
-    // Guarded by the monitor.
+    // Guarded by this.
     private long leaderTerm;
 
-    // Lessor thread only.
+    // Confined to the lessor thread.
     private final Deque<Event> events = new ArrayDeque<>();
     private final Deque<LeaseTimer> toRevoke = new ArrayDeque<>();
     private LeaseExpiryQueue revokingQueue;
@@ -94,7 +95,9 @@ public final class Lessor implements EventLoop {
     private long lastScan;
 
     /**
-     * @param onFailure hears of the error that ends the thread
+     * Creates a lessor in the follower state.
+     *
+     * @param onFailure receives the error that terminates the loop
      */
     public Lessor(
             StateMachine state,
@@ -113,25 +116,29 @@ public final class Lessor implements EventLoop {
         this.lastScan = lastTick;
     }
 
-    /** What the lessor asks of its replica. */
+    /** The operations that the lessor needs from its member. */
     public interface Host {
-        /** Proposes while this member leads the term; NOT_LEADER otherwise. */
+        /**
+         * Proposes a command. Fails with NOT_LEADER unless this member is the leader of the term.
+         */
         CompletableFuture<Result> propose(Command command, long term);
 
         /**
-         * Completes when this member has applied what was acknowledged before. Fails with TIMEOUT
-         * when that does not become known in time, and with TIMEOUT_WAIT_APPLIED when it is known
-         * and applying it takes long (SE-24).
+         * Returns a future that completes when this member has applied all writes acknowledged so
+         * far. Fails with TIMEOUT if the read index is not confirmed in time, and with
+         * TIMEOUT_WAIT_APPLIED if applying it is slow.
          */
         CompletableFuture<Void> readBarrier();
     }
 
     /**
-     * @param tickNanos between two ticks of raft
-     * @param electionTimeoutNanos election timeout, which a new leader adds to each lease
-     * @param requestTimeoutNanos how long a caller waits for a leader, and a failed revoke for
-     *     another try
-     * @param checkpointIntervalNanos interval of checkpoints, 0 for none (SE-73)
+     * The time settings, in nanoseconds.
+     *
+     * @param tickNanos the Raft tick interval
+     * @param electionTimeoutNanos the election timeout, which a new leader adds to every lease
+     * @param requestTimeoutNanos how long a request waits for a leader, and the retry delay of a
+     *     failed revocation
+     * @param checkpointIntervalNanos the lease checkpoint interval, or 0 to disable checkpoints
      */
     public record Timing(
             long tickNanos,
@@ -139,20 +146,23 @@ public final class Lessor implements EventLoop {
             long requestTimeoutNanos,
             long checkpointIntervalNanos) {}
 
-    // ---- what the replica tells
+    // ---- notifications from the member
 
-    /** This member leads, and has applied all that earlier leaders committed. Raft thread. */
+    /**
+     * Called on the Raft thread when this member is the leader and has applied all entries of
+     * earlier terms.
+     */
     public void promote(long term) {
         setLeaderTerm(term);
         mailbox.post(new Event.Promoted(term));
     }
 
-    /** This member does not lead any more. Raft thread. */
+    /** Called on the Raft thread when this member loses leadership. */
     public void demote() {
         setLeaderTerm(0);
     }
 
-    /** Ends the tenure of another term at once, so that nobody is answered by it any more. */
+    /** Closes the queue of the previous term immediately, so that it serves no further requests. */
     private void setLeaderTerm(long term) {
         LeaseExpiryQueue previous;
         synchronized (this) {
@@ -166,7 +176,7 @@ public final class Lessor implements EventLoop {
         }
     }
 
-    /** A command was applied; its caller has no answer yet. Apply thread. */
+    /** Called on the apply thread for each applied command, before its proposal completes. */
     public void applied(Command command) {
         LeaseExpiryQueue queue = trackingQueue;
         if (queue == null) {
@@ -180,7 +190,7 @@ public final class Lessor implements EventLoop {
         }
     }
 
-    /** A tick of raft's clock. Any thread. */
+    /** Called at each Raft tick. Thread-safe. */
     void tick() {
         lastTick = nanoTime.getAsLong();
         if (tickPosted.compareAndSet(false, true)) {
@@ -188,7 +198,7 @@ public final class Lessor implements EventLoop {
         }
     }
 
-    /** Ends the thread; callers that wait get STOPPED. */
+    /** Stops the loop and fails the waiting requests with STOPPED. */
     void stop() {
         closed = true;
         demote();
@@ -196,21 +206,21 @@ public final class Lessor implements EventLoop {
         failWaiters(waiter -> true, EtcdError.STOPPED);
     }
 
-    // ---- what callers ask
+    // ---- requests
 
     /**
-     * Renews a lease; the seconds that it lives on, 0 when there is none (LE-07). A lease that is
-     * over and not revoked yet is waited for (SE-76). Fails with TIMEOUT when this member does not
-     * lead, with TIMEOUT_WAIT_APPLIED when it is behind for long, and with STOPPED.
+     * Renews a lease. The result is its TTL in seconds, or 0 if it does not exist. If it has
+     * expired, the future waits for its revocation. Fails with TIMEOUT if this member does not
+     * become the leader, with TIMEOUT_WAIT_APPLIED if applying is slow, or with STOPPED.
      */
     CompletableFuture<Long> renew(long id) {
         return renew(id, nanoTime.getAsLong() + timing.requestTimeoutNanos);
     }
 
     /**
-     * As above.
+     * Renews a lease like {@link #renew(long)}.
      *
-     * @param deadline when to fail with TIMEOUT for want of a leader, by the monotonic clock
+     * @param deadline the monotonic time until which to wait for leadership
      */
     CompletableFuture<Long> renew(long id, long deadline) {
         LeaseExpiryQueue queue = servingQueue;
@@ -235,7 +245,7 @@ public final class Lessor implements EventLoop {
         if (queue.isClosed()) {
             return renew(id, deadline);
         }
-        // Its grant may be committed and not applied yet (SE-77).
+        // The grant may be committed but not yet applied.
         return timer != null
                 ? renew(queue, timer, deadline)
                 : host.readBarrier()
@@ -257,7 +267,8 @@ public final class Lessor implements EventLoop {
         if (!checkpointed) {
             return renewNow(queue, timer, deadline);
         }
-        // The next leader must not take the rest before the renewal for the rest after it.
+        // Clear the checkpoint first, or the next leader would resume from the TTL before the
+        // renewal.
         var clearCheckpoint =
                 new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(timer.id(), 0)));
         return host.propose(clearCheckpoint, queue.term())
@@ -278,9 +289,9 @@ public final class Lessor implements EventLoop {
     }
 
     /**
-     * How long a lease still lives; empty when there is none (LE-10). As new as every change
-     * acknowledged before. Fails with TIMEOUT when this member does not lead, with LEADER_CHANGED
-     * when it ceases to meanwhile, with TIMEOUT_WAIT_APPLIED when it is behind for long, and with
+     * Returns the time to live of a lease, or empty if it does not exist. The result is
+     * linearizable. Fails with TIMEOUT if this member does not become the leader, with
+     * LEADER_CHANGED if it loses leadership, with TIMEOUT_WAIT_APPLIED if applying is slow, or with
      * STOPPED.
      */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
@@ -288,9 +299,9 @@ public final class Lessor implements EventLoop {
     }
 
     /**
-     * As above.
+     * Queries a lease like {@link #timeToLive(long)}.
      *
-     * @param deadline when to fail with TIMEOUT for want of a leader, by the monotonic clock
+     * @param deadline the monotonic time until which to wait for leadership
      */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id, long deadline) {
         return awaitQueue(deadline)
@@ -309,7 +320,7 @@ public final class Lessor implements EventLoop {
                                 id, found.ttl(), found.remainingSeconds(nanoTime.getAsLong())));
     }
 
-    /** Ids of all leases: on the leader those that end first come first (LE-12), else by id. */
+    /** Returns all lease IDs, sorted by expiry time on the leader and by ID elsewhere. */
     List<Long> ids() {
         LeaseExpiryQueue queue = servingQueue;
         long now = nanoTime.getAsLong();
@@ -325,7 +336,7 @@ public final class Lessor implements EventLoop {
                 .toList();
     }
 
-    /** The tenure that serves, as soon as there is one. */
+    /** Returns a future that completes when a queue is serving. */
     private CompletableFuture<LeaseExpiryQueue> awaitQueue(long deadline) {
         LeaseExpiryQueue current = servingQueue;
         if (current != null) {
@@ -333,7 +344,7 @@ public final class Lessor implements EventLoop {
         }
         var waiter = new Waiter(new CompletableFuture<>(), deadline);
         waiters.add(waiter);
-        // After the add, so that either this or the other side sees the other.
+        // Checked after the add, so that a concurrent activation or stop cannot miss the waiter.
         LeaseExpiryQueue activated = servingQueue;
         if (activated != null) {
             waiter.queue.complete(activated);
@@ -352,7 +363,7 @@ public final class Lessor implements EventLoop {
         });
     }
 
-    // ---- the lessor thread
+    // ---- lessor thread
 
     @Override
     public boolean hasWork() {
@@ -431,7 +442,10 @@ public final class Lessor implements EventLoop {
         proposeRevokes();
     }
 
-    /** Bounded, so that others' commands come in between: one lease may have very many keys. */
+    /**
+     * Limits the revocations in flight so that other commands are not starved; one lease may have
+     * very many keys.
+     */
     private void proposeRevokes() {
         while (inFlight < MAX_REVOKES_IN_FLIGHT && !toRevoke.isEmpty()) {
             LeaseTimer timer = toRevoke.remove();
@@ -470,7 +484,9 @@ public final class Lessor implements EventLoop {
         };
     }
 
-    /** One that fails is not repeated: the next is due soon enough. */
+    /**
+     * Proposes the due checkpoints. A failed one is not retried, because the next supersedes it.
+     */
     private void checkpoint(LeaseExpiryQueue queue, long now) {
         for (int batch = 0; batch < MAX_CHECKPOINT_BATCHES_PER_SCAN; batch++) {
             List<Command.Checkpoint> due = queue.pollCheckpoints(now, MAX_CHECKPOINT_BATCH_SIZE);
@@ -481,14 +497,14 @@ public final class Lessor implements EventLoop {
         }
     }
 
-    /** A caller that waits for a leader. */
+    /** A request that is waiting for this member to become the leader. */
     private record Waiter(CompletableFuture<LeaseExpiryQueue> queue, long deadline) {}
 
     private sealed interface Event {
         record Promoted(long term) implements Event {}
 
-        /** The outcome of a revoke; thrown is null when it was applied. */
-        record Revoked(LeaseExpiryQueue queue, LeaseTimer timer, Throwable thrown)
+        /** The outcome of a revocation. {@code thrown} is null if it was applied. */
+        record Revoked(LeaseExpiryQueue queue, LeaseTimer timer, @Nullable Throwable thrown)
                 implements Event {}
 
         enum Signal implements Event {

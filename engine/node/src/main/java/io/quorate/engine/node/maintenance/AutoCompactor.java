@@ -16,12 +16,12 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
 /**
- * Compacts on its own. A subclass says, at each tick, which revision is due. Only the leader
- * compacts (SE-63); the others watch the revisions go by, so that a new leader can go on. Ticks
- * come from one thread.
+ * Base class of automatic compaction. At each tick a subclass determines the revision to compact
+ * to. Only the leader compacts; followers track revisions so that a new leader can continue. Ticks
+ * must come from one thread.
  */
 public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCompactor {
-    /** Nothing is due. */
+    /** No compaction is due. */
     static final long NONE = 0;
 
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -34,8 +34,10 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
     /**
-     * @param mode as the log lines name it
-     * @param settingField a field for the log lines
+     * Creates a compactor.
+     *
+     * @param mode the name of the mode in log messages
+     * @param settingField the retention setting, as a log field
      */
     AutoCompactor(Host host, LongSupplier nanoTime, String mode, Map<String, Object> settingField) {
         this.host = host;
@@ -44,25 +46,25 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
         this.settingField = settingField;
     }
 
-    /** What a compactor sees and does. */
+    /** The operations that a compactor needs from its member. */
     public record Host(
             LongSupplier revision,
             BooleanSupplier isLeader,
             LongFunction<CompletableFuture<?>> compact) {}
 
-    /** The period of the ticks. */
+    /** Returns the tick interval. */
     abstract Duration interval();
 
-    /** The revision to compact to now, or {@link #NONE}. */
+    /** Returns the revision to compact to now, or {@link #NONE}. */
     abstract long dueRevision(long current);
 
-    /** A revision was compacted to. */
+    /** Called after a successful compaction. */
     abstract void onCompacted(long revision);
 
-    /** After each tick. */
+    /** Called at the end of each tick. */
     abstract void afterTick(long current);
 
-    /** How many there were. */
+    /** Returns the number of ticks so far. */
     final long ticks() {
         return ticks;
     }
@@ -107,7 +109,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
         return fields;
     }
 
-    /** Somebody was faster, which is as good. */
+    /** Returns whether the revision was already compacted, which counts as success. */
     private static boolean isCompacted(Throwable thrown) {
         Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
         return cause instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED;

@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The limit of the state's size (SE-44 to SE-47). It is this member's own, so it never decides what
- * a command does: it refuses proposals, and it raises the alarm that then binds all members. Any
- * thread.
+ * Limits the size of the state. The quota is a local setting, so it never changes the effect of a
+ * command. It only rejects proposals and triggers the NOSPACE alarm, which then applies to all
+ * members. Thread-safe.
  */
 public final class BackendQuota {
-    /** Above this the log warns. */
+    /** A larger quota is logged as a warning. */
     private static final long MAX_SUGGESTED_BYTES = 8L << 30;
 
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -27,7 +27,9 @@ public final class BackendQuota {
     private final LongSupplier size;
 
     /**
-     * @param size bytes of the state on disk
+     * Creates the quota and logs it.
+     *
+     * @param size supplies the size of the state on disk, in bytes
      */
     public BackendQuota(MaintenanceConfig config, LongSupplier size) {
         this.maxBytes = config.effectiveQuotaBytes();
@@ -35,15 +37,15 @@ public final class BackendQuota {
         log(config.quotaBytes());
     }
 
-    /** Whether there is room for what the command may add. */
+    /** Returns whether the data that a command may add fits within the quota. */
     public boolean admits(Command command) {
         return admits(command, 0);
     }
 
     /**
-     * As {@link #admits(Command)}.
+     * Returns whether a command fits within the quota.
      *
-     * @param pendingBytes that are about to be added to the state
+     * @param pendingBytes bytes that are applied but not yet on disk
      */
     public boolean admits(Command command, long pendingBytes) {
         if (maxBytes < 0) {
@@ -53,7 +55,7 @@ public final class BackendQuota {
         return cost == 0 || size.getAsLong() + pendingBytes + cost < maxBytes;
     }
 
-    /** The limit, negative for none. */
+    /** Returns the quota in bytes, or a negative number if there is none. */
     public long maxBytes() {
         return maxBytes;
     }

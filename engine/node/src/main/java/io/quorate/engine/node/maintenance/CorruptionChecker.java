@@ -20,14 +20,14 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Compares what members hold, by its hash (SE-65 to SE-67). Hashes are compared only where both
- * members are at the same compact revision, because what compaction has removed cannot count. Reads
- * the whole state, so each check takes as long as that does; one thread at a time.
+ * Detects corruption by comparing the hashes of the members' states. Hashes are comparable only
+ * between members with the same compact revision. A check may read the whole state and blocks
+ * meanwhile. Not thread-safe.
  */
 public final class CorruptionChecker {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** Stands for the whole cluster when the guilty member is not known. */
+    /** The member ID of an alarm if the corrupt member cannot be identified. */
     private static final long WHOLE_CLUSTER = 0;
 
     private final long memberId;
@@ -38,8 +38,10 @@ public final class CorruptionChecker {
     private long checkedRevision;
 
     /**
-     * @param v2Checker compares the keys of the v2 API, with each of these checks
-     * @param raiseAlarm raises CORRUPT for a member
+     * Creates a checker.
+     *
+     * @param v2Checker compares the v2 store as part of each check
+     * @param raiseAlarm raises the CORRUPT alarm for a member ID
      */
     public CorruptionChecker(
             long memberId,
@@ -55,11 +57,11 @@ public final class CorruptionChecker {
     }
 
     /**
-     * What a check needs of its own member.
+     * The operations that the checker needs from its member.
      *
-     * @param hash of the state at a revision, 0 for the current one
-     * @param compactionHashes remembered ones, oldest first
-     * @param readBarrier waits for it
+     * @param hash hashes the state at a revision, or at the current revision for 0
+     * @param compactionHashes supplies the stored compaction hashes, oldest first
+     * @param readBarrier blocks until a local read is linearizable
      */
     public record Host(
             LongFunction<KvHash> hash,
@@ -67,9 +69,9 @@ public final class CorruptionChecker {
             Runnable readBarrier) {}
 
     /**
-     * Before this member serves anybody (SE-66).
+     * Compares hashes with the peers before this member serves requests.
      *
-     * @throws StorageException.CorruptionException when another member holds something else
+     * @throws StorageException.CorruptionException if a peer has a different hash
      */
     public void initialCheck() {
         LOG.log(INFO, "starting initial corruption check", localFields());
@@ -82,7 +84,7 @@ public final class CorruptionChecker {
             throw new StorageException.CorruptionException(
                     hex(memberId)
                             + " found data inconsistency with peers; remove this member from the"
-                            + " cluster and add it anew with an empty data directory",
+                            + " cluster and add it again with an empty data directory",
                     null);
         }
         LOG.log(INFO, "initial corruption checking passed; no corruption", localFields());
@@ -120,10 +122,10 @@ public final class CorruptionChecker {
     }
 
     /**
-     * The leader's look at the current states (SE-65): no follower may be ahead of it, and none may
-     * differ.
+     * Runs the periodic check on the leader: no follower may be ahead of it or have a different
+     * hash.
      *
-     * @throws RuntimeException when this member's own state cannot be read now
+     * @throws RuntimeException if the local state cannot be read
      */
     void periodicCheck() {
         KvHash before = host.hash.apply(0);
@@ -180,8 +182,8 @@ public final class CorruptionChecker {
     }
 
     /**
-     * The leader's look at what members remember of past compactions (SE-67), newest first, until
-     * one was compared with all of them.
+     * Compares the stored compaction hashes on the leader, newest first, until one has been
+     * compared with all peers.
      */
     void compactionCheck() {
         LOG.log(INFO, "starting compact hash check", localFields());
@@ -203,7 +205,7 @@ public final class CorruptionChecker {
                 LogFields.of("number-of-hashes-checked", checked));
     }
 
-    /** False when some member could not be compared, so that an older hash is worth a look. */
+    /** Returns false if some peer could not be compared, so that an older hash should be tried. */
     private boolean compare(KvHash local, List<PeerHash> responses) {
         Map<Integer, List<Long>> membersByHash = new TreeMap<>(Integer::compareUnsigned);
         membersByHash.computeIfAbsent(local.hash(), hash -> new ArrayList<>()).add(memberId);
@@ -243,8 +245,8 @@ public final class CorruptionChecker {
     }
 
     /**
-     * A member that differs from a majority is wrong; without a majority nobody can tell which one
-     * is.
+     * Raises alarms for the members that differ from the majority, or for the whole cluster if
+     * there is no majority.
      */
     private void reportMismatch(KvHash local, Map<Integer, List<Long>> membersByHash, int members) {
         int majority = members / 2 + 1;

@@ -19,8 +19,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What an operator asks of the whole state: hashes and defragmentation. Each takes as long as going
- * through the state does, in the caller's thread; the clock and the metrics hear how long.
+ * Hashes and defragments the state, and records the durations. Each operation scans the whole state
+ * on the calling thread.
  */
 public final class MaintenanceOperations {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -34,7 +34,9 @@ public final class MaintenanceOperations {
     private final Consumer<Throwable> onFailure;
 
     /**
-     * @param onFailure stops the member
+     * Registers the metrics.
+     *
+     * @param onFailure stops the member after a storage error
      */
     public MaintenanceOperations(
             StateMachine state,
@@ -66,12 +68,12 @@ public final class MaintenanceOperations {
         this.onFailure = onFailure;
     }
 
-    /** As {@link io.quorate.engine.node.Node#hashKv}. */
+    /** Hashes the keys up to a revision. */
     public KvHash hashKv(long revision) {
         return timed(hashRevDuration, () -> state.hashKv(revision));
     }
 
-    /** As {@link io.quorate.engine.node.Node#hash}. */
+    /** Hashes the whole store. */
     public StoreHash hash() {
         return timed(hashDuration, state::hash);
     }
@@ -84,8 +86,8 @@ public final class MaintenanceOperations {
     }
 
     /**
-     * As {@link io.quorate.engine.node.Node#defragment}; told in the log and in the metrics
-     * (MA-10).
+     * Defragments the state store and logs its size before and after. A storage error other than a
+     * full disk or a closed store stops the member.
      */
     public void defragment() {
         defragInflight.set(1);
@@ -97,7 +99,7 @@ public final class MaintenanceOperations {
             state.defragment();
             defragDuration.observeNanos(nanoTime.getAsLong() - start);
         } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
-            // Nothing was lost: the old files are still there.
+            // Not fatal: the old files are intact.
             throw e;
         } catch (StorageException e) {
             onFailure.accept(e);

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Hashes that other members tell on a page of their peer addresses (PE-03). Asks one after the
- * other, and a member at one URL after the other; a member that does not answer costs a timeout.
+ * Fetches hashes from the peer URLs of the other members. Members and their URLs are tried
+ * sequentially, so each unresponsive URL costs one timeout.
  */
 public final class PeerHashClient implements PeerHashes {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -31,7 +31,9 @@ public final class PeerHashClient implements PeerHashes {
     private final PeerHttpClient client;
 
     /**
-     * @param members as this member knows them
+     * Creates a client.
+     *
+     * @param members supplies the current members
      */
     public PeerHashClient(
             LogIdentity identity, Supplier<List<Member>> members, PeerHttpClient client) {
@@ -56,7 +58,7 @@ public final class PeerHashClient implements PeerHashes {
         return responses;
     }
 
-    /** The hashes of trees of the v2 API, as {@link V2StoreChecker.PeerV2Hashes}. */
+    /** Fetches the v2 store hashes; implements {@link V2StoreChecker.PeerV2Hashes}. */
     public Map<Long, V2StoreHash> fetchV2Hashes(long index) {
         Map<Long, V2StoreHash> responses = new TreeMap<>();
         for (Member member : peers()) {
@@ -64,7 +66,7 @@ public final class PeerHashClient implements PeerHashes {
                 String path = "/members/hashv2?index=" + index;
                 responses.put(member.id(), fetch(member, path, "", PeerHashClient::parseV2Hash));
             } catch (IOException e) {
-                // It is compared another time.
+                // The member is compared in a later check.
             }
         }
         return responses;
@@ -74,12 +76,12 @@ public final class PeerHashClient implements PeerHashes {
         return members.get().stream().filter(member -> member.id() != identity.memberId()).toList();
     }
 
-    /** How an answer is read. */
+    /** Parses a response body. */
     private interface ResponseParser<T> {
         T parse(String body) throws IOException;
     }
 
-    /** Asks with this JSON as the body, or without one if it is empty. */
+    /** Sends a GET request with the given JSON body, or without a body if it is empty. */
     private <T> T fetch(Member member, String path, String json, ResponseParser<T> parser)
             throws IOException {
         Request request =
@@ -88,13 +90,13 @@ public final class PeerHashClient implements PeerHashes {
         if (!json.isEmpty()) {
             request = request.withBody("application/json", json.getBytes(StandardCharsets.UTF_8));
         }
-        String lastError = "it has no peer URL";
+        String lastError = "the member has no peer URL";
         for (String url : member.peerUrls()) {
             try {
                 byte[] response = client.send(url, request);
                 return parser.parse(new String(response, StandardCharsets.UTF_8));
             } catch (PeerHttpClient.HttpStatusException e) {
-                // A member of etcd has no page for the hash of its tree, which is no fault.
+                // etcd has no endpoint for the v2 store hash, so do not log a warning.
                 if (e.body().equals("404 page not found")) throw e;
                 lastError = e.body();
             } catch (IOException e) {
@@ -125,17 +127,20 @@ public final class PeerHashClient implements PeerHashes {
                 switch (json.name()) {
                     case "index" -> index = Long.parseUnsignedLong(json.literal());
                     case "hash" -> hash = Long.parseUnsignedLong(json.literal());
-                    default -> json.skip(); // of a later release
+                    default -> json.skip(); // added by a later release
                 }
             }
             json.end();
         } catch (IllegalArgumentException e) {
-            throw new IOException("not a hash: " + body, e);
+            throw new IOException("invalid hash response: " + body, e);
         }
         return new V2StoreHash(index, hash);
     }
 
-    /** Numbers that are 0 may be left out, and etcd 3.5 does not repeat the revision asked for. */
+    /**
+     * Parses a HashKV response. Zero fields may be omitted, and etcd 3.5 does not echo the
+     * requested revision.
+     */
     static KvHash parseKvHash(String body, long requestedRevision) throws IOException {
         long hash = 0;
         long compactRevision = 0;
@@ -149,15 +154,15 @@ public final class PeerHashClient implements PeerHashes {
                     case "hash" -> hash = Long.parseLong(json.literal());
                     case "compact_revision" -> compactRevision = Long.parseLong(json.literal());
                     case "hash_revision" -> hashRevision = Long.parseLong(json.literal());
-                    default -> json.skip(); // of a later release
+                    default -> json.skip(); // added by a later release
                 }
             }
             json.end();
         } catch (IllegalArgumentException e) {
-            throw new IOException("not a hash: " + body, e);
+            throw new IOException("invalid hash response: " + body, e);
         }
         if (revision == 0) {
-            throw new IOException("not a hash: " + body);
+            throw new IOException("invalid hash response: " + body);
         }
         return new KvHash((int) hash, compactRevision, hashRevision, revision);
     }

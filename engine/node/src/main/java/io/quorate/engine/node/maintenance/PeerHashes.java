@@ -4,15 +4,15 @@ import io.quorate.engine.state.mvcc.KvHash;
 
 import java.util.List;
 
-/** How a member asks the others for their hashes. */
+/** Fetches the key-value hashes of the other members. */
 public interface PeerHashes {
-    /** Of a cluster of one. */
+    /** The source for a standalone member, which has no peers. */
     PeerHashes NONE = revision -> List.of();
 
-    /** One answer for each other member, waited for within a bound of the implementation. */
+    /** Returns one result per peer for a revision. Blocks for a bounded time. */
     List<PeerHash> fetch(long revision);
 
-    /** What one member said. */
+    /** The result for one peer. */
     sealed interface PeerHash {
         long memberId();
     }
@@ -20,7 +20,9 @@ public interface PeerHashes {
     record Available(long memberId, KvHash hash) implements PeerHash {}
 
     /**
-     * @param reason why there is no hash: the member's error text, or what became of the call
+     * A peer that returned no hash.
+     *
+     * @param reason the peer's error message, or the network error
      */
     record Unavailable(long memberId, String reason) implements PeerHash {}
 }

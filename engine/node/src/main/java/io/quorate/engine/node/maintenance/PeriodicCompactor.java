@@ -9,10 +9,10 @@ import java.util.Deque;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps the history of a period (SE-60). The revision is noted ten times per period, or per hour
- * where the period is longer. Once the period has passed, the state is compacted to the revision of
- * one period ago, and then again after each further period, or hour. A compaction that fails is
- * tried again at the next note.
+ * Retains the history of a time period. The revision is sampled ten times per period, or per hour
+ * if the period is longer. After the first period, the state is compacted to the revision of one
+ * period ago; this repeats every period, or every hour. A failed compaction is retried at the next
+ * sample.
  */
 final class PeriodicCompactor extends AutoCompactor {
     private static final Duration HOUR = Duration.ofHours(1);
@@ -24,7 +24,6 @@ final class PeriodicCompactor extends AutoCompactor {
     private long lastRevision;
     private long lastTick;
 
-    /** Ticks from one compaction to the next. */
     private long ticksBetweenCompactions;
 
     PeriodicCompactor(AutoCompaction.Periodic setting, Host host, LongSupplier nanoTime) {

@@ -13,14 +13,16 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** What a replica does now and then by itself, each on ticks of its own. */
+/** Schedules automatic compaction and the periodic corruption checks, each on its own ticker. */
 public final class PeriodicTasks implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final List<Ticker.Handle> running = new ArrayList<>();
 
     /**
-     * @param isLeader whether this member leads; the others have none of these to do
+     * Starts the configured tasks.
+     *
+     * @param isLeader whether this member is the leader; only the leader runs the checks
      */
     public PeriodicTasks(
             MaintenanceConfig config,
@@ -59,7 +61,7 @@ public final class PeriodicTasks implements AutoCloseable {
                         }));
     }
 
-    /** A check that cannot be made now is made next time; nothing else may stop the ticks. */
+    /** Logs a failed check instead of throwing, which would cancel the schedule. */
     private static void run(Runnable check) {
         try {
             check.run();

@@ -6,7 +6,7 @@ import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Keeps so many revisions, looked at every five minutes (SE-61). */
+/** Retains a fixed number of revisions, and compacts every five minutes. */
 final class RevisionCompactor extends AutoCompactor {
     private static final Duration INTERVAL = Duration.ofMinutes(5);
 

@@ -12,11 +12,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Ends the lives of keys of the v2 API. The leader's clock decides, and the log carries its time:
- * so every member removes the same keys at the same place. The ticker's thread.
+ * Expires v2 keys. The leader replicates its wall-clock time through the log, so all members remove
+ * the same keys at the same index. Confined to the ticker thread.
  */
 public final class V2KeyExpirer {
-    /** After a proposal that failed: the next may fail as well. */
+    /** Ticks to wait after a failed proposal. */
     private static final int BACKOFF_TICKS = 10;
 
     private final V2Store store;
@@ -27,7 +27,9 @@ public final class V2KeyExpirer {
     private int backoffTicks;
 
     /**
-     * @param proposer on behalf of the server itself
+     * Creates an expirer.
+     *
+     * @param proposer proposes with root permissions
      */
     public V2KeyExpirer(
             V2Store store,
@@ -40,7 +42,7 @@ public final class V2KeyExpirer {
         this.proposer = proposer;
     }
 
-    /** Proposes the end of what is due, one proposal at a time. */
+    /** Proposes the expiry of due keys, with at most one proposal in flight. */
     public void tick() {
         if (store.nextExpiry() == Long.MAX_VALUE || !attempt.isDone() || !isLeader.getAsBoolean()) {
             return;

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Compares the keys of the v2 API that members hold. Each change has a hash of all keys beside it,
- * so that members can be compared though one is further than the other. One thread at a time.
+ * Compares the v2 stores of the members. The store keeps a hash of all keys for each recent change,
+ * so members at different indexes can be compared. Not thread-safe.
  */
 public final class V2StoreChecker {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -24,7 +24,9 @@ public final class V2StoreChecker {
     private final Runnable readBarrier;
 
     /**
-     * @param readBarrier waits for it
+     * Creates a checker.
+     *
+     * @param readBarrier blocks until a local read is linearizable
      */
     public V2StoreChecker(long memberId, V2Store store, PeerV2Hashes peers, Runnable readBarrier) {
         this.memberId = memberId;
@@ -33,32 +35,32 @@ public final class V2StoreChecker {
         this.readBarrier = readBarrier;
     }
 
-    /** How a member asks the others for the hashes of their trees. */
+    /** Fetches the v2 store hashes of the other members. */
     @FunctionalInterface
     public interface PeerV2Hashes {
-        /** Of a cluster of one. */
+        /** The source for a standalone member, which has no peers. */
         PeerV2Hashes NONE = index -> Map.of();
 
         /**
-         * The hashes of those that answer, by their ids.
+         * Returns the hashes of the peers that respond, by member ID.
          *
-         * @param index after which change; 0 for the last one of each
+         * @param index the store index to hash at, or 0 for each peer's latest
          */
         Map<Long, V2StoreHash> fetch(long index);
     }
 
-    /** Before this member serves anybody: those that hold something else after its last change. */
+    /** Returns the peers whose hash differs at this member's latest index. */
     List<Long> findMismatchesAtStartup() {
         return findMismatches(peers.fetch(store.index()));
     }
 
     /**
-     * The members that hold something else than this one, or than they say of themselves. When most
-     * differ, it is this one.
+     * Returns the members whose hash differs from the local one, or only this member if most differ
+     * or its own hashes are inconsistent.
      */
     List<Long> findMismatches() {
         Map<Long, V2StoreHash> responses = peers.fetch(0);
-        // Then this member has all changes that the others had.
+        // Afterwards this member has applied every change that the peers had.
         readBarrier.run();
         if (!matchesLocal(store.hash())) {
             logMismatch(memberId, store.hash());
@@ -83,7 +85,7 @@ public final class V2StoreChecker {
         return mismatches;
     }
 
-    /** Also where nobody can tell any more. */
+    /** Also returns true if the local hash at that index is no longer available. */
     private boolean matchesLocal(V2StoreHash other) {
         return store.hash(other.index()).orElse(other.hash()) == other.hash();
     }

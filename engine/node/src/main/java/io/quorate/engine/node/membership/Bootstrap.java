@@ -25,12 +25,13 @@ import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
- * What a replica begins with: a new cluster from the configuration (CS-05), or log and state as an
- * earlier life left them. Refuses a log and a state that do not belong together.
+ * The initial state of a member: either a new cluster from the configuration, or the log and state
+ * of a previous run. Rejects a log and a state that do not match.
  *
- * @param identity of this member
- * @param bootstrapPeers of a new cluster, with the membership change for each; empty on a restart
- * @param conf membership as of what the state has applied
+ * @param identity the cluster and member IDs
+ * @param bootstrapPeers the initial members of a new cluster, with the context of each ConfChange;
+ *     empty otherwise
+ * @param conf the configuration at the applied index of the state
  * @param initialPeers the members to connect to first. On a restart these are the members in the
  *     state, which may be none; replaying the log adds the others
  */
@@ -42,13 +43,16 @@ public record Bootstrap(
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /**
-     * @param state as it was found
-     * @throws IllegalArgumentException when the configuration does not fit the data, or itself
-     * @throws StorageException when log and state cannot be used
+     * Bootstraps a new cluster, joins an existing one, or recovers after a restart.
+     *
+     * @param state the state machine as it was opened
+     * @throws IllegalArgumentException if the configuration is invalid or does not match the data
+     * @throws StorageException if the log or the state is unusable
      */
     public static Bootstrap of(
             NodeConfig config, ClusterSettings cluster, RaftLog log, StateMachine state) {
-        // Before the first write, so that a corrected configuration finds the directory empty.
+        // Checked before the first write, so that the directory is still empty when the
+        // configuration is corrected.
         if (log.identity() == null) {
             checkTransportConfigured(config, cluster);
         }
@@ -70,12 +74,12 @@ public record Bootstrap(
             throw new IllegalArgumentException(
                     "the initial cluster has "
                             + members
-                            + " members, but this member has no network to the others; name it"
-                            + " alone in the initial cluster, or give it a transport");
+                            + " members, but this member has no peer transport; configure one, or"
+                            + " list only this member in the initial cluster");
         }
     }
 
-    /** A member that joins has nothing yet and hears everything from the leader (RC-09). */
+    /** A joining member starts empty and receives all data from the leader. */
     private static Bootstrap join(NodeConfig config, ExistingCluster running, RaftLog log) {
         List<String> ownUrls = config.peerUrls().stream().sorted().toList();
         Member self =
@@ -85,10 +89,10 @@ public record Bootstrap(
                         .findFirst()
                         .orElseThrow(() ->
                                 new IllegalArgumentException(
-                                        "no member of the running cluster has the peer URLs "
+                                        "no member of the existing cluster has the peer URLs "
                                                 + ownUrls
-                                                + "; add this one with etcdctl member add, then"
-                                                + " start it"));
+                                                + "; run \"etcdctl member add\" before starting"
+                                                + " this member"));
         LogIdentity identity = new LogIdentity(running.clusterId(), self.id());
         persistIdentity(log, identity);
         LOG.log(INFO, "joining existing cluster", logFields(identity));
@@ -96,18 +100,17 @@ public record Bootstrap(
     }
 
     /**
-     * A crash between this write and the first unit of the log leaves an identity and nothing else;
-     * the next start then goes on from here.
+     * Stores the identity, or verifies the stored one. A crash before the first log batch leaves
+     * only the identity, and the next start resumes here.
      */
     private static void persistIdentity(RaftLog log, LogIdentity identity) {
         if (log.identity() == null) {
             log.initialize(identity);
         } else if (!log.identity().equals(identity)) {
             throw new IllegalArgumentException(
-                    "the data directory was made for %s, but the configuration makes %s; give the"
+                    "the data directory belongs to %s, but the configuration describes %s; use the"
                                     .formatted(describe(log.identity()), describe(identity))
-                            + " initial cluster and token of the first start, or an empty data"
-                            + " directory");
+                            + " original initial cluster and token, or an empty data directory");
         }
     }
 
@@ -119,7 +122,7 @@ public record Bootstrap(
                 Long.toHexString(identity.clusterId()));
     }
 
-    /** The members of a new cluster with their ids, ascending. */
+    /** Returns the initial members of a new cluster, sorted by ID. */
     public static List<Member> initialMembers(NodeConfig config) {
         return MemberIds.initialMembers(config.initialCluster(), config.clusterToken());
     }
@@ -141,10 +144,10 @@ public record Bootstrap(
                 throw new IllegalArgumentException(
                         "two members of the initial cluster have the peer URLs "
                                 + member.peerUrls()
-                                + "; give each its own");
+                                + "; peer URLs must be unique");
             }
         }
-        // By its URLs first: a member that founds a cluster by addresses alone does not know the
+        // Match by URL first: a member that bootstraps from addresses alone does not know the
         // names.
         List<String> ownUrls = config.peerUrls().stream().sorted().toList();
         Member self =
@@ -170,25 +173,26 @@ public record Bootstrap(
         LogIdentity identity = log.identity();
         if (identity == null) {
             throw corrupt(
-                    "the state stands at index %d, but the Raft log is new; put the log directory"
-                            + " back that belongs to this state, or start from a snapshot",
+                    "the state is at index %d, but the Raft log is empty; restore the log directory"
+                            + " that belongs to this state, or restore from a snapshot",
                     applied.index());
         }
-        // Before the log is reset, so that a foreign state costs no entries. A member that was
-        // removed starts once more, to say so (EX-03).
+        // Checked before the log is reset, so that another member's state cannot destroy entries. A
+        // removed member may start once more, to report its removal.
         if (!members.isEmpty()
                 && !isKnown(state, identity.memberId())
                 && !mayPrecedeOwnAddition(log, state, identity.memberId())) {
             throw corrupt(
-                    "the log is of %s, which is no member of the cluster in the state at index %d;"
-                            + " put log and state of one member together, or add this one anew",
+                    "the log belongs to %s, which is not a member in the state at index %d; use the"
+                            + " log and state of the same member, or remove this member and add it"
+                            + " again",
                     describe(identity), applied.index());
         }
         if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
-            // I5: a crash between the install of a snapshot and the reset of the log.
+            // A crash occurred between installing a snapshot and resetting the log.
             LOG.log(
                     WARNING,
-                    "the state is ahead of the log; beginning the log anew at the state",
+                    "the state is ahead of the log; resetting the log to the state's index",
                     LogFields.of("state-index", applied.index(), "log-index", log.lastIndex()));
             log.reset(applied.index(), applied.term());
         }
@@ -243,8 +247,8 @@ public record Bootstrap(
     }
 
     /**
-     * A log that has another entry where the state stands, and never heard that it is committed,
-     * was about to be replaced with the state.
+     * Returns whether the log has a different, uncommitted entry at the state's index. The state
+     * then comes from a snapshot, and the log reset was interrupted.
      */
     private static boolean isSupersededBySnapshot(RaftLog log, LogPosition applied) {
         return applied.index() > log.baseIndex()
@@ -252,20 +256,20 @@ public record Bootstrap(
                 && log.term(applied.index()) != applied.term();
     }
 
-    /** I4: the log reaches back to the state, and both mean the same entry there. */
+    /** Verifies that the log contains the state's index, with the same term. */
     private static void checkLogContinuesState(RaftLog log, LogPosition applied) {
         if (applied.index() < log.baseIndex()) {
             throw corrupt(
-                    "the state stands at index %d, but the log begins after %d, so the entries"
-                            + " between are lost; restore log and state from one backup, or remove"
-                            + " this member from the cluster and add it anew",
+                    "the state is at index %d, but the log starts after index %d, so entries"
+                            + " are missing; restore log and state from the same backup, or remove"
+                            + " this member from the cluster and add it again",
                     applied.index(), log.baseIndex());
         }
         long term = log.term(applied.index());
         if (term != applied.term()) {
             throw corrupt(
-                    "the state stands at index %d of term %d, but the log has term %d there; put"
-                            + " log and state of one member together",
+                    "the state is at index %d with term %d, but the log has term %d at that index;"
+                            + " use the log and state of the same member",
                     applied.index(), applied.term(), term);
         }
     }

@@ -5,17 +5,16 @@ import io.quorate.engine.node.peer.TransportFactory;
 import java.util.Optional;
 
 /**
- * How a replica is one of several.
+ * The cluster-related settings of a member.
  *
- * @param transportFactory the way to the others; empty for a cluster of one that stays so
- * @param strictReconfigCheck whether membership changes that endanger the quorum are refused
- *     (RC-01)
- * @param maxLearners learners that the cluster may have at once (RC-06)
- * @param join for a new data directory: the running cluster that knows this member; empty to found
- *     one
- * @param forceNewCluster whether to go on alone with the data that is there (RC-11)
- * @param electionTickAdvance whether a start that reaches the others shortens its first wait for a
- *     leader (RA-06)
+ * @param transportFactory opens the peer transport; empty for a standalone member that never has
+ *     peers
+ * @param strictReconfigCheck whether to reject membership changes that endanger the quorum
+ * @param maxLearners the maximum number of learners in the cluster
+ * @param join for a new data directory, the existing cluster to which this member was added; empty
+ *     to bootstrap a new cluster
+ * @param forceNewCluster whether to remove all other members and continue with the local data
+ * @param electionTickAdvance whether to shorten the first election timeout once peers are connected
  */
 public record ClusterSettings(
         Optional<TransportFactory> transportFactory,
@@ -26,12 +25,12 @@ public record ClusterSettings(
         boolean electionTickAdvance) {
     public static final int DEFAULT_MAX_LEARNERS = 1;
 
-    /** A cluster of one without a network. */
+    /** A single-member cluster without a peer transport. */
     public static final ClusterSettings STANDALONE =
             new ClusterSettings(
                     Optional.empty(), true, DEFAULT_MAX_LEARNERS, Optional.empty(), false, true);
 
-    /** As etcd's defaults, over a network. */
+    /** Returns etcd's default settings with the given transport. */
     public static ClusterSettings withTransport(TransportFactory transportFactory) {
         return new ClusterSettings(
                 Optional.of(transportFactory),

@@ -19,16 +19,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What a leader does for the cluster version (CS-05, MA-20): sets that of a new cluster, raises
- * that of an upgraded one, and lowers that of one to be downgraded.
+ * Maintains the cluster version on the leader: sets it in a new cluster, raises it after an
+ * upgrade, and lowers it for a downgrade.
  *
- * <p>Among etcd a new cluster gets the version of its oldest member, and no version from 3.5 on is
- * raised: etcd joins no cluster of a later version than its own, and the way back is to stay open.
+ * <p>In a cluster with etcd members, the initial version is that of the oldest member, and a
+ * version of 3.5 or later is never raised. etcd does not join a cluster with a newer version than
+ * its own, and a rollback must remain possible.
  */
 public final class ClusterVersionMonitor {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** What etcd sets while it does not know all members. */
+    /** The version that etcd sets while the version of some member is unknown. */
     private static final String PROVISIONAL = "3.0.0";
 
     private final StateMachine state;
@@ -40,7 +41,10 @@ public final class ClusterVersionMonitor {
     private final TickRetry retry = new TickRetry(this::updateIfNeeded);
 
     /**
-     * @param lowestPeerVersion asks for {@link PeerVersionClient#lowest}, among etcd only
+     * Creates a monitor.
+     *
+     * @param lowestPeerVersion queries {@link PeerVersionClient#lowest}; used only in a cluster
+     *     with etcd members
      */
     public ClusterVersionMonitor(
             StateMachine state,
@@ -56,7 +60,8 @@ public final class ClusterVersionMonitor {
     }
 
     /**
-     * Proposes a version if there is one to propose; with each tick until it is there. Any thread.
+     * Proposes a new cluster version if one is needed, and retries at each tick until it is set.
+     * Thread-safe.
      */
     public void updateIfNeeded() {
         DowngradeInfo downgrade = state.downgrade();
@@ -110,7 +115,7 @@ public final class ClusterVersionMonitor {
                 });
     }
 
-    /** A tick of raft's clock. */
+    /** Called at each Raft tick. */
     public void tick() {
         retry.tick();
     }

@@ -5,10 +5,10 @@ import io.quorate.engine.state.model.Member;
 import java.util.List;
 
 /**
- * A cluster as one of its members describes it to a member that wants to join (RC-09, PE-01).
+ * A running cluster, as one of its members describes it to a joining member.
  *
- * @param clusterId unsigned
- * @param members all, the joining one included
+ * @param clusterId the cluster ID, unsigned
+ * @param members all members, including the joining one
  */
 public record ExistingCluster(long clusterId, List<Member> members) {
     public ExistingCluster {

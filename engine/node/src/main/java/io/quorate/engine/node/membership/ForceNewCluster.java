@@ -20,25 +20,29 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A member that goes on alone with the data of a cluster that lost its majority for good (RC-11,
- * FL-101). Its log gets, as committed, the removal of all others.
+ * Implements {@code --force-new-cluster}, which recovers from a permanent loss of quorum by
+ * appending the removal of all other members to the log as committed entries.
  *
- * <p>What is in the log of this member stays, committed or not: no member is left that could say,
- * and a write that was acknowledged is in it if this member was part of the majority that took it.
- * This breaks Raft's promises on purpose; the others must never start again.
+ * <p>All existing entries are kept and treated as committed. No other member remains to decide
+ * that, and an acknowledged write is in this log if this member was part of its quorum. This
+ * deliberately violates Raft's safety guarantees: the other members must never be started again.
  */
 public final class ForceNewCluster {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private ForceNewCluster() {}
 
-    /** Writes the removals, durable on return; nothing when the member is alone already. */
+    /**
+     * Appends the removals and waits until they are durable. Appends no entries if this member is
+     * already the only voter and member.
+     */
     static void appendRemovals(RaftLog log, StateMachine state, LogIdentity identity) {
         Map<Long, Member> members = finalMembers(log, state);
         Member self = members.get(identity.memberId());
         if (self == null) {
             throw new IllegalArgumentException(
-                    "member %x was removed from the cluster or has not finished joining it, so it cannot go on with its data; restore a snapshot with etcdutl snapshot restore"
+                    "member %x was removed from the cluster or has not finished joining it, so its data cannot start a new cluster; restore a snapshot with etcdutl snapshot restore"
+                            .formatted(identity.memberId())
                             .formatted(identity.memberId()));
         }
         List<Command> changes = new ArrayList<>();
@@ -71,7 +75,8 @@ public final class ForceNewCluster {
         List<LogEntry> entries = new ArrayList<>();
         for (Command change : changes) {
             long index = last + 1 + entries.size();
-            // The index is an id that no proposal of this life has: they begin with the member's.
+            // The index serves as the request ID. It cannot collide with a proposal, whose ID
+            // starts with bits of the member ID.
             byte[] data = ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(index, change));
             entries.add(new LogEntry(index, term, EntryType.CONF_CHANGE.ordinal(), data));
         }
@@ -79,7 +84,7 @@ public final class ForceNewCluster {
         log.append(entries, new HardState(term, vote, last + entries.size())).join();
     }
 
-    /** The members once all of the log is applied, by id. */
+    /** Returns the members, by ID, that result from applying the whole log. */
     public static Map<Long, Member> finalMembers(RaftLog log, StateMachine state) {
         List<Command> changes =
                 MembershipChangeCodec.read(log, state.applied().index() + 1, log.lastIndex());

@@ -21,14 +21,17 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * How a learner becomes a voter (CL-10). Only the leader knows how far the learner is: it checks
- * and proposes. Any other member asks it over the network, on a virtual thread, and answers once it
- * has the change itself. Any thread.
+ * Promotes learners to voters. Only the leader knows a learner's progress, so it validates and
+ * proposes the change. Other members forward the request on a virtual thread, and respond once they
+ * have applied the change themselves. Thread-safe.
  */
 public final class LearnerPromoter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** By what the leader's page says, which is not always what clients are told. */
+    /**
+     * Maps the leader's HTTP error bodies to errors. They do not always equal the messages that
+     * clients get.
+     */
     private static final Map<String, EtcdError> ERRORS_BY_MESSAGE =
             Map.of(
                     "membership: ID not found",
@@ -48,8 +51,10 @@ public final class LearnerPromoter {
     private final Consumer<String> onFailure;
 
     /**
-     * @param client to the leader
-     * @param onFailure hears why this member, as the leader, refused one or could not do it
+     * Creates a promoter.
+     *
+     * @param client sends requests to the leader
+     * @param onFailure receives the reason when a promotion fails on this member as the leader
      */
     public LearnerPromoter(
             long memberId,
@@ -66,21 +71,28 @@ public final class LearnerPromoter {
         this.onFailure = onFailure;
     }
 
-    /** What a promotion asks of its replica. */
+    /** The operations that the promoter needs from its member. */
     public interface Host {
-        /** Id of the member that leads, 0 for none. */
+        /** Returns the ID of the leader, or 0 if none is known. */
         long leader();
 
-        /** A picture of raft. */
+        /** Returns the Raft status. */
         CompletableFuture<RaftStatus> raftStatus();
 
         CompletableFuture<Result> propose(Command change);
 
-        /** Completes when this member has applied what was acknowledged before. */
+        /**
+         * Returns a future that completes when this member has applied all writes acknowledged so
+         * far.
+         */
         CompletableFuture<Void> readBarrier();
     }
 
-    /** As {@link io.quorate.engine.node.Node#reconfigure(Command, String)}. */
+    /**
+     * Promotes a learner.
+     *
+     * @param token the caller's auth token, which the leader verifies; empty for none
+     */
     public CompletableFuture<Result> promote(Command.MemberPromote change, String token) {
         if (host.leader() != memberId) {
             if (token.isEmpty() && state.auth().enabled()) {
@@ -89,7 +101,7 @@ public final class LearnerPromoter {
                 return forwardToLeader("/members/promotable/", change.id(), token)
                         .thenCompose(checked -> host.propose(change));
             }
-            // The caller is to find the change here too.
+            // Wait for the local apply, so that the caller sees the change on this member.
             return forwardToLeader("/members/promote/", change.id(), token)
                     .thenCompose(done -> host.readBarrier().thenApply(ignored -> done));
         }
@@ -105,7 +117,7 @@ public final class LearnerPromoter {
                 });
     }
 
-    /** As {@link io.quorate.engine.node.Node#checkPromotion}. */
+    /** Checks on the leader whether a learner may be promoted, without proposing anything. */
     public CompletableFuture<Void> check(Command.MemberPromote change) {
         return validator.check(change, host::raftStatus);
     }
@@ -127,7 +139,7 @@ public final class LearnerPromoter {
                     } catch (IOException e) {
                         LOG.log(
                                 WARNING,
-                                "the leader was asked to promote a learner in vain",
+                                "failed to forward learner promotion to the leader",
                                 LogFields.of(
                                         "local-member-id",
                                         Long.toHexString(memberId),
@@ -140,11 +152,11 @@ public final class LearnerPromoter {
     }
 
     /**
-     * By the page of its peer addresses (PE-02).
+     * Sends the request to the leader's peer URLs.
      *
-     * @param token of a user with the right to it, empty for none; the leader judges by itself
-     * @throws EtcdException what the leader refused it with
-     * @throws IOException when it is not known whether the leader did it
+     * @param token the caller's auth token, which the leader verifies; empty for none
+     * @throws EtcdException if the leader rejected the request
+     * @throws IOException if the outcome is unknown
      */
     private void post(Member leader, String path, String token) throws IOException {
         Request request = client.request("POST", path);

@@ -10,19 +10,22 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** Ids of members and clusters: the first 8 bytes of a SHA-1, big endian, unsigned. */
+/**
+ * Computes member and cluster IDs as etcd does: the first 8 bytes of a SHA-1 hash, as an unsigned
+ * big-endian integer.
+ */
 public final class MemberIds {
     private MemberIds() {}
 
-    /** Id of a member of a new cluster (ID-01). */
+    /** Returns the ID of an initial member of a new cluster. */
     public static long member(List<String> peerUrls, String token) {
         return hash(String.join("", peerUrls.stream().sorted().toList()) + token);
     }
 
     /**
-     * The members of a new cluster, ascending by id (ID-01).
+     * Returns the initial members of a new cluster, sorted by ID.
      *
-     * @param peerUrls by member name
+     * @param peerUrls the peer URLs by member name
      */
     public static List<Member> initialMembers(Map<String, List<String>> peerUrls, String token) {
         return peerUrls.entrySet().stream()
@@ -37,12 +40,12 @@ public final class MemberIds {
                 .toList();
     }
 
-    /** Id of a member that joins a running cluster (ID-01). */
+    /** Returns the ID of a member that is added to an existing cluster. */
     public static long joiningMember(List<String> peerUrls, long unixSeconds) {
         return member(peerUrls, Long.toString(unixSeconds));
     }
 
-    /** Id of the cluster that these members found (ID-02). */
+    /** Returns the ID of the cluster with these initial members. */
     public static long cluster(Collection<Long> memberIds) {
         ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * memberIds.size());
         memberIds.stream().sorted(Long::compareUnsigned).forEach(bytes::putLong);

@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * How a member makes itself known to its cluster (CS-05): by its name and its client URLs, through
- * the log. That, and a cluster version, is what clients wait for.
+ * Publishes the member's name and client URLs through the Raft log. The member serves clients once
+ * that has succeeded and the cluster version is known.
  */
 public final class MemberPublisher {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -34,8 +34,10 @@ public final class MemberPublisher {
     private final CompletableFuture<Void> versionKnown = new CompletableFuture<>();
 
     /**
-     * @param timeout of a proposal, for the log
-     * @param stopped whether the member ends
+     * Creates a publisher.
+     *
+     * @param timeout the proposal timeout, used only in a log message
+     * @param stopped whether the member is stopping
      */
     public MemberPublisher(
             LogIdentity identity,
@@ -50,19 +52,24 @@ public final class MemberPublisher {
         this.stopped = stopped;
     }
 
-    /** Completes when there is a cluster version. */
+    /** Returns the future to complete when the cluster version is known. */
     public CompletableFuture<Void> versionKnown() {
         return versionKnown;
     }
 
-    /** Completes when both are there; with STOPPED when the member ends before. */
+    /**
+     * Returns a future that completes when the attributes are published and the cluster version is
+     * known. Fails with STOPPED if the member stops first.
+     */
     public CompletableFuture<Void> ready() {
         return CompletableFuture.allOf(published, versionKnown)
                 .exceptionallyCompose(
                         thrown -> CompletableFuture.failedFuture(EtcdError.STOPPED.exception()));
     }
 
-    /** Proposes, again with each tick after a failure, until it is done or the member ends. */
+    /**
+     * Proposes the attributes. After a failure, retries at the next tick until the member stops.
+     */
     public void publish() {
         var attributes =
                 new Command.MemberAttributes(
@@ -88,7 +95,7 @@ public final class MemberPublisher {
                 });
     }
 
-    /** A tick of raft's clock. */
+    /** Called at each Raft tick. */
     public void tick() {
         retry.tick();
     }
@@ -112,7 +119,7 @@ public final class MemberPublisher {
                         timeout.toSeconds() + "s"));
     }
 
-    /** The member ends. */
+    /** Fails the pending futures with STOPPED. */
     public void stop() {
         published.completeExceptionally(EtcdError.STOPPED.exception());
         versionKnown.completeExceptionally(EtcdError.STOPPED.exception());

@@ -2,11 +2,11 @@ package io.quorate.engine.node.membership;
 
 import java.util.OptionalLong;
 
-/** Which other members are there. Any thread. */
+/** Reports which peers are connected. Implementations are thread-safe. */
 public interface PeerConnectivity {
     /**
-     * Since when a member has been connected without a break, by the monotonic clock; empty when it
-     * is not.
+     * Returns the monotonic time since which a member has been continuously connected, or empty if
+     * it is disconnected.
      */
     OptionalLong connectedSince(long memberId);
 }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Asks the other members which release they are. Any thread. */
+/** Queries the server versions of the other members. Thread-safe. */
 public final class PeerVersionClient {
     private static final Pattern RELEASE = Pattern.compile("(\\d{1,4}\\.\\d{1,4})\\..*");
 
@@ -23,7 +23,9 @@ public final class PeerVersionClient {
     private final PeerHttpClient client;
 
     /**
-     * @param memberId of this member, which is not asked
+     * Creates a client.
+     *
+     * @param memberId the ID of this member, which is not queried
      */
     public PeerVersionClient(long memberId, Supplier<List<Member>> members, PeerHttpClient client) {
         this.memberId = memberId;
@@ -31,7 +33,10 @@ public final class PeerVersionClient {
         this.client = client;
     }
 
-    /** The cluster version that all speak; empty while one does not answer. It blocks. */
+    /**
+     * Returns the highest cluster version that all members support, or empty if one does not
+     * respond. Blocks.
+     */
     public Optional<String> lowest() {
         String lowest = ServerVersion.CLUSTER;
         for (Member member : members.get()) {

@@ -21,17 +21,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The checks before a membership change is proposed. They keep the cluster from losing its quorum
- * by a change, judged by what this member knows; what must hold for certain is checked again when
- * the change is applied. Any thread.
+ * Validates a membership change before it is proposed, so that it does not cost the cluster its
+ * quorum. The checks use this member's local view; conditions that must hold are checked again when
+ * the change is applied. Thread-safe.
  */
 public final class ReconfigValidator {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** How long a connection must have lasted to count as healthy (RC-03, RC-04). */
+    /** How long a peer must have been connected to count as healthy. */
     private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(5);
 
-    /** The part of the leader's log that a learner must have (CL-10). */
+    /** The fraction of the leader's log that a learner must have before it is promoted. */
     private static final double LEARNER_READY_RATIO = 0.9;
 
     private final ClusterSettings settings;
@@ -41,7 +41,9 @@ public final class ReconfigValidator {
     private final LongSupplier nanoTime;
 
     /**
-     * @param connectivity empty for a cluster of one without a network
+     * Creates a validator.
+     *
+     * @param connectivity empty for a standalone member
      */
     public ReconfigValidator(
             ClusterSettings settings,
@@ -57,10 +59,10 @@ public final class ReconfigValidator {
     }
 
     /**
-     * Completes when nothing speaks against the change, else fails with an {@link EtcdException}.
+     * Validates a change. The future fails with an {@link EtcdException} if the change is rejected.
      *
-     * @param raft takes a picture of raft; asked for promotions only
-     * @throws IllegalArgumentException for a command that is no membership change
+     * @param raft supplies the Raft status; called only for promotions
+     * @throws IllegalArgumentException if the command is not a membership change
      */
     public CompletableFuture<Void> check(
             Command change, Supplier<CompletableFuture<RaftStatus>> raft) {
@@ -71,7 +73,7 @@ public final class ReconfigValidator {
                 case Command.MemberUpdate update -> CompletableFuture.completedFuture(null);
                 case Command.MemberPromote(long id) ->
                         raft.get().thenAccept(status -> checkPromote(id, status));
-                default -> throw new IllegalArgumentException("no membership change: " + change);
+                default -> throw new IllegalArgumentException("not a membership change: " + change);
             };
         } catch (EtcdException rejection) {
             return CompletableFuture.failedFuture(rejection);
@@ -85,7 +87,7 @@ public final class ReconfigValidator {
 
     private void checkAdd(Member member) {
         if (settings.strictReconfigCheck()) checkQuorumAfterAdd(member);
-        // A member that is there already is refused by that name when the change is applied.
+        // A duplicate member gets its own, more specific error when the change is applied.
         if (member.learner()
                 && countLearners() >= settings.maxLearners()
                 && !isExistingMember(member)) {
@@ -105,13 +107,16 @@ public final class ReconfigValidator {
         if (!member.learner() && !hasStartedQuorum(countStarted(voters), voters.size() + 1)) {
             throw reject("add", member.id(), EtcdError.NOT_ENOUGH_STARTED);
         }
-        // The new member counts as one that is not there yet.
+        // The new member counts as disconnected.
         if (voters.size() > 1 && countHealthy(voters) < quorum(voters.size() + 1)) {
             throw reject("add", member.id(), EtcdError.UNHEALTHY_CLUSTER);
         }
     }
 
-    /** A cluster of one may grow although the new one does not run: there is no other way. */
+    /**
+     * A single-member cluster may add a member that has not started, because it could not grow
+     * otherwise.
+     */
     private static boolean hasStartedQuorum(int started, int members) {
         return started == 1 && members == 2 || started >= quorum(members);
     }
@@ -127,7 +132,7 @@ public final class ReconfigValidator {
         if (countStarted(remaining) < quorum(remaining.size())) {
             throw reject("remove", id, EtcdError.NOT_ENOUGH_STARTED);
         }
-        // One that is down takes nothing of the quorum with it.
+        // Removing a disconnected member does not reduce the active quorum.
         if (id != memberId && connectivity.isPresent() && connectedSince(id).isEmpty()) {
             return;
         }
@@ -149,14 +154,14 @@ public final class ReconfigValidator {
             throw reject("promote", id, EtcdError.LEARNER_NOT_READY);
         }
         List<Member> voters = voters();
-        // The one that is promoted counts as started.
+        // The promoted learner counts as started.
         if (settings.strictReconfigCheck()
                 && countStarted(voters) + 1 < quorum(voters.size() + 1)) {
             throw reject("promote", id, EtcdError.NOT_ENOUGH_STARTED);
         }
     }
 
-    /** The other voter that has been connected for the longest time. */
+    /** Returns the ID of the other voter that has been connected longest. */
     public OptionalLong longestConnectedVoter() {
         return voters().stream()
                 .filter(member -> member.id() != memberId)
@@ -179,7 +184,10 @@ public final class ReconfigValidator {
         return voters().size() < 2;
     }
 
-    /** Whether the leader has been heard of since then; for a leader, whether a quorum has. */
+    /**
+     * Returns whether the leader has been connected since the given monotonic time. On the leader
+     * itself, returns whether a quorum has.
+     */
     public boolean isConnectedSince(long leader, long nanos) {
         if (connectivity.isEmpty()) {
             return true;
@@ -195,9 +203,9 @@ public final class ReconfigValidator {
         return connectedSince(nanoTime.getAsLong() - HEALTH_INTERVAL.toNanos(), members);
     }
 
-    /** How many of these are connected since then at least, this member always counted. */
+    /** Counts the members that have been connected since the given time, including this member. */
     private int connectedSince(long nanos, List<Member> members) {
-        // Without a network this member is all there is.
+        // A standalone member is the only member.
         return connectivity.isEmpty()
                 ? 1
                 : (int)
@@ -223,7 +231,7 @@ public final class ReconfigValidator {
         return members / 2 + 1;
     }
 
-    /** A member that has started has told its name. */
+    /** Counts the started members, which are those that have published a name. */
     private static int countStarted(List<Member> members) {
         return (int) members.stream().filter(member -> !member.name().isEmpty()).count();
     }
@@ -236,7 +244,7 @@ public final class ReconfigValidator {
         return state.members().stream().filter(Member::learner).count();
     }
 
-    /** A member by its id. */
+    /** Returns the member with the given ID. */
     public Optional<Member> member(long id) {
         return state.members().stream().filter(member -> member.id() == id).findFirst();
     }

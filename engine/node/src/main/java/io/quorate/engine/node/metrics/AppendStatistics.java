@@ -10,10 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/**
- * The messages by which a leader extends the logs of the others, counted as etcd's v2 API tells
- * them (VM-12, VM-13). Any thread.
- */
+/** Statistics of append messages, for the {@code /v2/stats} endpoints. Thread-safe. */
 public final class AppendStatistics {
     private static final double NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -58,36 +55,36 @@ public final class AppendStatistics {
         return followers.computeIfAbsent(id, key -> new LatencyTracker());
     }
 
-    /** What this member has sent as a leader. */
+    /** Returns the rate of append messages sent as leader. */
     public Rate sent() {
         return sent.rate();
     }
 
-    /** What this member has received as a follower. */
+    /** Returns the rate of append messages received as follower. */
     public Rate received() {
         return received.rate();
     }
 
-    /** How another member has answered. */
+    /** Returns the latency and counts of append messages to one member. */
     public FollowerStats followerStats(long member) {
         return follower(member).followerStats();
     }
 
     /**
-     * Messages in one direction.
+     * The traffic in one direction.
      *
-     * @param count since the start
-     * @param perSecond of late; 0 when there was none for a second
-     * @param bytesPerSecond likewise
+     * @param count messages since the member started
+     * @param perSecond recent messages per second; 0 after one idle second
+     * @param bytesPerSecond recent bytes per second; 0 after one idle second
      */
     public record Rate(long count, double perSecond, double bytesPerSecond) {}
 
     /**
-     * Messages to one member. Times are milliseconds from a message to its answer, and 0 before the
-     * first.
+     * Statistics for one follower. Latencies are round-trip times in milliseconds, and 0 before the
+     * first sample.
      *
-     * @param failures messages that did not get through
-     * @param successes messages that were answered
+     * @param failures messages that could not be delivered
+     * @param successes messages that were acknowledged
      */
     public record FollowerStats(
             double current,
@@ -98,7 +95,7 @@ public final class AppendStatistics {
             long failures,
             long successes) {}
 
-    /** The last messages in one direction. */
+    /** A sliding window over the most recent messages in one direction. */
     private static final class RateWindow {
         private static final int MAX_SAMPLES = 200;
 
@@ -135,7 +132,9 @@ public final class AppendStatistics {
         }
     }
 
-    /** One message at a time is timed; those that are sent meanwhile are only counted. */
+    /**
+     * Samples the latency of one message at a time; messages sent in the meantime are only counted.
+     */
     private static final class LatencyTracker {
         private boolean sampling;
         private long sampledIndex;

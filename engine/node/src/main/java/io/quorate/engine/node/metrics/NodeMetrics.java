@@ -17,10 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * What a replica counts itself, under etcd's names (ME-01..ME-05, ME-09, ME-12, ME-14..ME-17,
- * ME-19..ME-22, ME-26, ME-31, ME-32).
- */
+/** The metrics of a member, under etcd's names. */
 public final class NodeMetrics {
     private static final double[] APPLY_BUCKETS = Histogram.exponential(0.0001, 2, 20);
 
@@ -180,15 +177,15 @@ public final class NodeMetrics {
     }
 
     /**
-     * Checkpoints of the state, in the place of etcd's snapshot files (ME-30, ME-34).
+     * Checkpoint durations, reported under the names of etcd's snapshot file metrics.
      *
-     * @param submit of what was applied to the storage
-     * @param flush until it was durable
-     * @param total both
+     * @param submit the time to pass the applied changes to the store
+     * @param flush the time from then until they are durable
+     * @param total the sum of both
      */
     public record Checkpoints(Histogram submit, Histogram flush, Histogram total) {}
 
-    /** Publishes what a running replica knows. */
+    /** Registers the gauges that read from a running member. */
     public void observe(Node node) {
         NodeStatus first = node.status();
         registry.gauge(
@@ -243,8 +240,8 @@ public final class NodeMetrics {
     }
 
     /**
-     * Sets the gauges that otherwise follow applied entries from a whole state: at start, and after
-     * a snapshot was installed. Not concurrently with the apply thread.
+     * Recomputes the member and alarm gauges from the state, at startup and after a snapshot is
+     * installed. Must not run concurrently with the apply thread.
      */
     public void reloadStateGauges(long localId, StateMachine state) {
         Set<Gauge> active = new HashSet<>();
@@ -283,8 +280,11 @@ public final class NodeMetrics {
     }
 
     /**
-     * @param from the version before, empty for none
-     * @param to such as {@code 3.7.0}; the label has only major and minor
+     * Updates the cluster version gauge.
+     *
+     * @param from the previous version, or empty if there was none
+     * @param to the new version, such as {@code 3.7.0}; the label has only the major and minor
+     *     parts
      */
     public void clusterVersion(String from, String to) {
         if (!from.isEmpty()) {
@@ -313,7 +313,7 @@ public final class NodeMetrics {
                 alarm.typeName());
     }
 
-    /** 1 for a member, 0 for one that was removed (ME-26). */
+    /** Returns the gauge that is 1 for a current member and 0 for a removed one. */
     public Gauge knownPeer(long local, long remote) {
         return stateGauge(
                 "etcd_network_known_peers",
@@ -325,9 +325,9 @@ public final class NodeMetrics {
     }
 
     /**
-     * Counts a promotion that failed (ME-15).
+     * Counts a failed learner promotion.
      *
-     * @param reason etcd's text for it
+     * @param reason etcd's error message
      */
     public void promotionFailed(String reason) {
         registry.counter(
@@ -340,9 +340,9 @@ public final class NodeMetrics {
     }
 
     /**
-     * A request of this member had its outcome (ME-14).
+     * Records the latency of a local request.
      *
-     * @param type etcd's name of the request, such as {@code Put}
+     * @param type etcd's name for the request, such as {@code Put}
      */
     public void requestCompleted(String type, boolean success, long nanos) {
         String key = success ? type : type + "!";
@@ -365,7 +365,9 @@ public final class NodeMetrics {
     }
 
     /**
-     * @param op etcd's name of the request, such as {@code Put}
+     * Records the duration of an apply.
+     *
+     * @param op etcd's name for the request, such as {@code Put}
      */
     public void applied(String op, boolean success, long nanos) {
         String key = success ? op : op + "!";

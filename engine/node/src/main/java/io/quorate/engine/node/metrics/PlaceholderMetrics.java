@@ -3,8 +3,8 @@ package io.quorate.engine.node.metrics;
 import io.quorate.api.metrics.MetricRegistry;
 
 /**
- * Families of etcd's v2 store that stay at zero here as they do in etcd 3.7, which has no keys that
- * expire and no watchers there (ME-33), so that dashboards which add them up show figures.
+ * Registers v2 store metrics that always stay at zero, as they do in etcd 3.7, so that dashboards
+ * that sum them show a value.
  */
 final class PlaceholderMetrics {
     private PlaceholderMetrics() {}

@@ -3,7 +3,7 @@ package io.quorate.engine.node.metrics;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 
-/** Snapshots between members, under etcd's names (ME-29, ME-30). Any thread. */
+/** Metrics of snapshot transfers, under etcd's names. Thread-safe. */
 public final class SnapshotMetrics {
     private static final double[] DURATION_BUCKETS = Histogram.exponential(0.1, 2, 10);
 
@@ -25,27 +25,27 @@ public final class SnapshotMetrics {
                         Histogram.exponential(0.001, 2, 14));
     }
 
-    /** A snapshot to this member goes out. */
+    /** Starts tracking a snapshot that is sent to a peer. */
     public Transfer sending(long to) {
         return new Transfer("send", "To", to);
     }
 
-    /** A snapshot of this member comes in. */
+    /** Starts tracking a snapshot that is received from a peer. */
     public Transfer receiving(long from) {
         return new Transfer("receive", "From", from);
     }
 
-    /** A snapshot was taken in, from its first byte until it was in the place of the state. */
+    /** Records the time from the first byte of a snapshot until it was installed. */
     public void saved(long nanos) {
         saveDuration.observeNanos(nanos);
     }
 
-    /** The whole state was put in place, durably. */
+    /** Records the time that it took to replace the state durably. */
     public void synced(long nanos) {
         fsyncDuration.observeNanos(nanos);
     }
 
-    /** One snapshot on its way; {@link #end} is called once. */
+    /** One transfer in progress. {@link #end} must be called exactly once. */
     public final class Transfer {
         private final String direction;
         private final String[] labels;

@@ -4,7 +4,7 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.storage.StorageEnv;
 
-/** The durations that storage backends observe, under etcd's names (ME-18, ME-34). Any thread. */
+/** Records the durations that storage backends report, under etcd's metric names. Thread-safe. */
 public final class StorageMetrics {
     private static final double[] BUCKETS = Histogram.exponential(0.001, 2, 14);
 
@@ -43,7 +43,7 @@ public final class StorageMetrics {
                 BUCKETS);
     }
 
-    /** To be called from {@link StorageEnv#observe}. */
+    /** Records a duration. To be called from {@link StorageEnv#observe}. */
     public void observe(StorageEnv.Timing timing, long nanos) {
         switch (timing) {
             case LOG_FSYNC -> fsync.observeNanos(nanos);
@@ -51,7 +51,7 @@ public final class StorageMetrics {
             case STATE_COMMIT -> {
                 commit.observeNanos(nanos);
                 commitWrite.observeNanos(nanos);
-                // Steps of bbolt's commit that take no time here: there are no pages to tidy up.
+                // These phases of a bbolt commit have no equivalent here.
                 commitRebalance.observe(0);
                 commitSpill.observe(0);
             }

@@ -6,13 +6,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 
-/** What a replica hears from its transport; a snapshot also without a thread that waits for it. */
+/**
+ * A {@link TransportHandler} that can also receive a snapshot without blocking until it is
+ * installed.
+ */
 public interface PeerHandler extends TransportHandler {
     /**
-     * As {@link #onSnapshot}, but returns when the body was read.
+     * Like {@link #onSnapshot}, but returns as soon as the body has been read.
      *
-     * @return completes when the snapshot is in place or has been overtaken by entries;
-     *     exceptionally when it could not be taken
+     * @return a future that completes when the snapshot is installed or found to be stale, and
+     *     fails if it could not be installed
      */
     CompletableFuture<Void> receiveSnapshot(long from, byte[] header, InputStream body)
             throws IOException;

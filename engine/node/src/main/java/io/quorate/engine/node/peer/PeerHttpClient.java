@@ -8,6 +8,8 @@ import io.quorate.api.http.client.Response;
 import io.quorate.api.http.client.TlsLayer;
 import io.quorate.engine.state.model.Member;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.MalformedURLException;
 import java.time.Duration;
@@ -24,7 +26,7 @@ import javax.net.ssl.SSLSocketFactory;
  * block, and an interrupt aborts them. Thread-safe.
  */
 public final class PeerHttpClient implements AutoCloseable {
-    /** Connections to one peer URL, at most. */
+    /** Maximum number of connections to one peer URL. */
     public static final int MAX_CONNECTIONS = 32;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
@@ -34,15 +36,17 @@ public final class PeerHttpClient implements AutoCloseable {
 
     private final Duration timeout;
     private final TlsLayer tls;
-    private HttpClient client;
+    private @Nullable HttpClient client;
     private boolean closed;
 
     /** By member ID, the peer URL to try first, where it is not the member's first. */
     private final Map<Long, String> preferredUrls = new ConcurrentHashMap<>();
 
     /**
-     * @param timeout for a request to one URL, including the wait for a connection
-     * @param sslSocketFactory for URLs with TLS; empty to use the system's trust store
+     * Creates a client.
+     *
+     * @param timeout the limit for a request to one URL, including the wait for a connection
+     * @param sslSocketFactory the socket factory for TLS, or empty to use the system's trust store
      */
     public PeerHttpClient(Duration timeout, Optional<SSLSocketFactory> sslSocketFactory) {
         this.timeout = timeout;
@@ -57,7 +61,7 @@ public final class PeerHttpClient implements AutoCloseable {
         private final String body;
 
         HttpStatusException(int status, String body) {
-            super("the member answered " + status + ": " + body);
+            super("peer returned status " + status + ": " + body);
             this.status = status;
             this.body = body;
         }
@@ -67,7 +71,7 @@ public final class PeerHttpClient implements AutoCloseable {
             return status;
         }
 
-        /** What it says, without white space around it. */
+        /** Returns the response body without leading and trailing whitespace. */
         public String body() {
             return body;
         }

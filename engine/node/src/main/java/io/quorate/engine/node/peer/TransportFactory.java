@@ -8,28 +8,35 @@ import java.util.Optional;
 
 import javax.net.ssl.SSLSocketFactory;
 
-/** Where a replica gets its way to the others from, once it knows its own id. */
+/** Opens the peer transport of a member once its ID is known. */
 public interface TransportFactory {
     /**
-     * Opens the transport. Called once, by the thread that starts the node; the node closes it.
+     * Opens the transport. Called once, on the thread that starts the node. The node closes the
+     * transport.
      *
-     * @param clusterId unsigned
-     * @param self this member
-     * @throws io.quorate.spi.transport.TransportException when an address cannot be bound
+     * @param clusterId the cluster ID, unsigned
+     * @param self the local member
+     * @throws io.quorate.spi.transport.TransportException if an address cannot be bound
      */
     Transport open(long clusterId, Peer self, PeerHandler handler);
 
-    /** Whether members of etcd's own may be among the others; then their rules hold (ADR 24). */
+    /**
+     * Returns whether peers may be etcd members. If so, the member runs in etcd compatibility mode
+     * (ADR 24).
+     */
     default boolean supportsEtcdPeers() {
         return false;
     }
 
-    /** The form in which the others send and take snapshots. */
+    /** Returns the format in which peers exchange snapshots. */
     default SnapshotFormat snapshotFormat() {
         return SnapshotFormat.NATIVE;
     }
 
-    /** Makes the sockets of requests to {@code https} peer URLs; empty for the JVM's own. */
+    /**
+     * Returns the socket factory for requests to {@code https} peer URLs, or empty for the JVM's
+     * default.
+     */
     default Optional<SSLSocketFactory> sslSocketFactory() {
         return Optional.empty();
     }

@@ -1,7 +1,6 @@
 package io.quorate.engine.node.proposal;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
@@ -33,18 +32,18 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The way of a command from its caller to the raft loop. What cannot be taken in is refused before
- * anything was done for it: when the member ends, when {@link ProposalValidator} rejects it, when
- * the state is full, when too much waits already, when the command is too large. What can is
- * encoded, registered and posted. All of it happens in the caller's thread, and without a lock.
+ * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
+ * stopping, {@link ProposalValidator} rejects it, the disk or the quota is full, the backlog is too
+ * long, or the command is too large. Otherwise it is encoded, registered and posted. Thread-safe;
+ * all work is done on the caller's thread, without locks.
  */
 public final class Proposer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** Entries that may be committed and not yet applied (SE-26). */
+    /** Maximum number of entries that are committed but not yet applied. */
     private static final long MAX_APPLY_BACKLOG = 5000;
 
-    /** Encoded size of all proposals that may wait for their outcome. */
+    /** Maximum total encoded size of the pending proposals. */
     private static final long MAX_PENDING_BYTES = 512L << 20;
 
     private static final long ANY_TERM = 0;
@@ -66,10 +65,12 @@ public final class Proposer {
     private final Set<String> loggedIncompatibilities = ConcurrentHashMap.newKeySet();
 
     /**
-     * @param backlog how many entries are committed and not yet applied
-     * @param pending where proposals wait for their outcome
-     * @param raft takes what is to be proposed
-     * @param stopped whether the member ends
+     * Creates a proposer.
+     *
+     * @param backlog supplies the number of committed but unapplied entries
+     * @param pending tracks the proposals in flight
+     * @param raft receives the admitted proposals
+     * @param stopped whether the member is stopping
      */
     public Proposer(
             long memberId,
@@ -99,17 +100,22 @@ public final class Proposer {
         this.stopped = stopped;
     }
 
-    /** As {@link Node#propose(Command)}. */
+    /** Proposes a command without credentials. */
     public CompletableFuture<Result> propose(Command command) {
         return propose(command, Caller.ANONYMOUS);
     }
 
-    /** As {@link Node#propose(Command, Caller)}. */
+    /**
+     * Proposes a command on behalf of a caller; see {@code Node.propose} for the possible errors.
+     */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
         return propose(command, caller, ANY_TERM, false);
     }
 
-    /** As {@link Node#propose(Command, long)}. */
+    /**
+     * Proposes a command with root permissions. Fails with NOT_LEADER unless this member is the
+     * leader of the given term.
+     */
     public CompletableFuture<Result> propose(Command command, long term) {
         return propose(command, state.auth().root(), term, false);
     }
@@ -149,7 +155,7 @@ public final class Proposer {
                 : post(command, caller, term, idempotent);
     }
 
-    /** Nothing goes into the log that etcd would apply to another effect, or not at all. */
+    /** Rejects commands that etcd members would apply differently, or not at all. */
     private CompletableFuture<Result> postInMixedCluster(
             Command command, Caller caller, long term, boolean idempotent) {
         var compatibility = new EtcdCompatibility(state);
@@ -158,7 +164,7 @@ public final class Proposer {
             if (loggedIncompatibilities.add(incompatibility.get())) {
                 LOG.log(
                         System.Logger.Level.WARNING,
-                        "refusing requests of a kind that members of etcd could not follow",
+                        "rejecting a request type that is incompatible with etcd members",
                         LogFields.of("request", incompatibility.get()));
             }
             return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
@@ -199,7 +205,7 @@ public final class Proposer {
         return proposal.future();
     }
 
-    /** A change of members is not a request in etcd's sense (ME-14). */
+    /** Records the request latency. As in etcd, membership changes are excluded. */
     private void recordLatency(PendingProposal proposal) {
         if (MembershipChangeCodec.isMembershipChange(proposal.command())) {
             return;
@@ -214,8 +220,8 @@ public final class Proposer {
     }
 
     /**
-     * Proposes the alarm that this member's state has outgrown the quota (SE-46). Completes once it
-     * is raised, or cannot be; one attempt at a time.
+     * Proposes this member's NOSPACE alarm unless it is active or already being proposed. The
+     * future completes when the attempt has succeeded or failed.
      */
     public CompletableFuture<?> raiseQuotaAlarm() {
         Alarm alarm = new Alarm(memberId, Alarm.NOSPACE);
@@ -226,12 +232,12 @@ public final class Proposer {
                 .whenComplete((raised, thrown) -> quotaAlarmInFlight.set(false));
     }
 
-    /** How many proposals wait for their outcome. */
+    /** Returns the number of proposals in flight. */
     public int pendingCount() {
         return pending.count();
     }
 
-    /** Fails what waits with STOPPED, and what comes later. */
+    /** Fails all pending and future proposals with STOPPED. */
     public void close() {
         pending.close();
     }

@@ -3,10 +3,10 @@ package io.quorate.engine.node.proposal;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Ids of proposals: 16 bits of the member id, 40 bits of the start time in milliseconds, and a
- * counter of 8 bits that overflows into the time. Unique among the members as long as the low 16
- * bits of their ids differ, and over restarts as long as a member makes fewer than 256 ids per
- * millisecond on average. Any thread.
+ * Generates request IDs from 16 bits of the member ID, 40 bits of the start time in milliseconds,
+ * and an 8-bit counter that overflows into the time. IDs are unique across members if the low 16
+ * bits of the member IDs differ, and across restarts if a member generates fewer than 256 IDs per
+ * millisecond on average. Thread-safe.
  */
 public final class RequestIdGenerator {
     private static final int SUFFIX_BITS = 48;

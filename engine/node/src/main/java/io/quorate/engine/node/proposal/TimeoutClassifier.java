@@ -8,8 +8,8 @@ import io.quorate.engine.state.model.EtcdError;
 import java.util.OptionalLong;
 
 /**
- * What a member can tell about why a proposal of its own got no answer in time (SE-24): the leader
- * failed meanwhile, or is out of reach, or neither is known. Any thread.
+ * Selects the error for a proposal that timed out: leader failure, lost connection, or a plain
+ * timeout if the cause is unknown. Thread-safe.
  */
 public final class TimeoutClassifier {
     private final long requestTimeoutNanos;
@@ -25,12 +25,14 @@ public final class TimeoutClassifier {
     }
 
     /**
-     * @param deadline of the proposal, by the monotonic clock
+     * Returns the most specific timeout error.
+     *
+     * @param deadline the deadline of the proposal, in nanoseconds of the monotonic clock
      */
     public EtcdError classify(long deadline) {
         long start = deadline - requestTimeoutNanos;
         OptionalLong elected = raft.leaderChangedAt();
-        // The earlier leader was not lost longer than two election time-outs before.
+        // The previous leader failed at most two election timeouts before the new one was elected.
         long earliestLeaderLoss = elected.orElse(0) - 2 * electionTimeoutNanos;
         if (elected.isPresent()
                 && start - earliestLeaderLoss > 0

@@ -11,16 +11,16 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Shortens the first wait for a leader (RA-06). A member that has reached several others would have
- * heard of a leader by the next heartbeat, if there were one; so once that is so, all ticks of an
- * election timeout but two are taken at once. The two are for the heartbeat of a leader that there
- * is: a member that comes back must not stand against it. A member that reaches nobody within five
- * seconds waits for its ticks as usual.
+ * Shortens the first election timeout, like etcd's {@code --initial-election-tick-advance}. Once
+ * several peers are connected, an existing leader would be noticed within one heartbeat, so all but
+ * two ticks of the timeout are skipped. The remaining two give such a leader time to send its
+ * heartbeat, so a restarted member does not disrupt it. If the peers do not connect within five
+ * seconds, the full timeout applies.
  */
 public final class ElectionTickAdvance implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** How often the connections are looked at, and for how long. */
+    /** How often the peer connections are polled. */
     public static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     public static final Duration MAX_WAIT = Duration.ofSeconds(5);
@@ -36,8 +36,10 @@ public final class ElectionTickAdvance implements AutoCloseable {
     private final Ticker.Handle polls;
 
     /**
-     * @param activePeers how many others messages get through to; called at each look
-     * @param advance takes the ticks that are not to be waited for; called once or never
+     * Starts polling.
+     *
+     * @param activePeers supplies the number of connected peers
+     * @param advance receives the number of ticks to skip; called at most once
      */
     public ElectionTickAdvance(
             long memberId,
@@ -56,7 +58,7 @@ public final class ElectionTickAdvance implements AutoCloseable {
                 INFO,
                 "starting initial election tick advance",
                 LogFields.of("election-ticks", electionTicks));
-        // The first look waits until there is a handle to close.
+        // The lock delays the first poll until the handle is assigned.
         synchronized (this) {
             this.polls = ticker.start(POLL_INTERVAL, this::poll);
         }
@@ -85,7 +87,7 @@ public final class ElectionTickAdvance implements AutoCloseable {
         }
     }
 
-    /** Looks no more. */
+    /** Stops polling. */
     @Override
     public synchronized void close() {
         polls.close();

@@ -8,12 +8,14 @@ import java.util.Deque;
 import java.util.function.Predicate;
 
 /**
- * Proposals that other members forwarded while the lead was moving, kept until a member leads. Raft
- * drops them without a word, and their senders cannot repeat them, for they do not know whether
- * they are in the log: each client would wait for its time-out. This member knows that they are
- * not. To the others a held proposal is a message that was slow.
+ * Buffers forwarded proposals that Raft dropped during a leadership change, until a leader is
+ * known.
  *
- * <p>Raft thread only.
+ * <p>Raft drops them silently. Their senders cannot retry, because they do not know whether the
+ * proposals reached the log, so each client would wait for its timeout. This member knows that they
+ * did not. To the other members a buffered proposal looks like a delayed message.
+ *
+ * <p>Confined to the Raft thread.
  */
 public final class ForwardedProposalBuffer {
     public static final long MAX_BYTES = 16 << 20;
@@ -25,12 +27,15 @@ public final class ForwardedProposalBuffer {
     private long bytes;
     private long ticks;
 
-    /** Keeps each for the election time-out that a transfer may take, and for one more. */
+    /**
+     * Creates a buffer that keeps proposals for two election timeouts; a leadership transfer may
+     * take one.
+     */
     public ForwardedProposalBuffer(int electionTicks) {
         maxTicks = 2 * electionTicks;
     }
 
-    /** Keeps one that raft has dropped, unless too much is kept already. */
+    /** Buffers a dropped proposal, or discards it if the buffer is full. */
     public void add(Message proposal) {
         long size = Entry.dataBytes(proposal.entries());
         if (bytes + size > MAX_BYTES) return;
@@ -44,9 +49,9 @@ public final class ForwardedProposalBuffer {
     }
 
     /**
-     * Offers them again, oldest first, until one is dropped again.
+     * Resubmits the proposals, oldest first, until one is dropped again.
      *
-     * @param raft says whether it took a proposal, which is then never offered again
+     * @param raft returns whether it accepted the proposal, which is then removed from the buffer
      */
     public void retry(Predicate<Message> raft) {
         removeWhile(oldest -> raft.test(oldest.proposal));

@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Whether a leader's heartbeats leave in time (ME-05): one that leaves more than two intervals
- * after the last to the same member tells of a machine that is overloaded. Raft thread only.
+ * Detects heartbeats that are sent more than two intervals after the previous one to the same
+ * member, which indicates an overloaded leader. Confined to the Raft thread.
  */
 public final class HeartbeatDelayDetector {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -25,7 +25,7 @@ public final class HeartbeatDelayDetector {
         this.lateHeartbeats = lateHeartbeats;
     }
 
-    /** The leader is another one; only its own pace counts. */
+    /** Clears the send times after a leader change. */
     void reset() {
         lastSentNanos.clear();
     }

@@ -4,7 +4,6 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.state.model.EtcdError;
 
@@ -16,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
-/** How a leader makes another member the leader: because it is asked to, or because it stops. */
+/** Transfers leadership to another member, on request or before a graceful shutdown. */
 public final class LeadershipTransfer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
@@ -42,7 +41,7 @@ public final class LeadershipTransfer {
         this.nanoTime = nanoTime;
     }
 
-    /** As {@link Node#moveLeader}. */
+    /** Implements {@code Node.moveLeader}. */
     public CompletableFuture<Void> transferTo(long target) {
         if (!isLeader()) {
             return CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception());
@@ -83,8 +82,8 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * A leader that stops in order names its heir, so that the others need not wait for an election
-     * time-out (RA-07).
+     * Transfers leadership to the longest-connected voter, so that the other members need not wait
+     * for an election timeout.
      */
     public void transferOnShutdown() {
         OptionalLong transferee = members.longestConnectedVoter();

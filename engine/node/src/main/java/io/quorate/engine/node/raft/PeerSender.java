@@ -3,9 +3,11 @@ package io.quorate.engine.node.raft;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.spi.storage.ReadView;
 
-/** The way to the other members. Called by the raft thread; never blocks and never throws. */
+/**
+ * Sends Raft messages to peers. Called on the Raft thread; implementations must not block or throw.
+ */
 public interface PeerSender {
-    /** For a cluster of one, where raft has nobody to write to. */
+    /** The sender of a standalone member, which has no peers. */
     PeerSender NONE =
             new PeerSender() {
                 @Override
@@ -27,20 +29,20 @@ public interface PeerSender {
                 }
             };
 
-    /** The message leaves with the next {@link #flush}. */
+    /** Buffers a message until the next {@link #flush}. */
     void send(Message message);
 
-    /** Sends what there is for each member at once. */
+    /** Sends the buffered messages, as one batch per peer. */
     void flush();
 
     /** Tests whether the transport can deliver messages to a member now. */
     boolean isConnected(long memberId);
 
     /**
-     * Sends a snapshot; an {@link RaftEvent.SnapshotSent} follows in any case.
+     * Sends a snapshot. A {@link RaftEvent.SnapshotSent} is posted on success and on failure.
      *
-     * @param message of type SNAP
-     * @param view the state that it stands for; the sender closes it
+     * @param message a SNAP message
+     * @param view the state to send; the sender closes it
      */
     void sendSnapshot(Message message, ReadView view);
 }

@@ -5,11 +5,11 @@ import io.quorate.engine.state.model.EtcdError;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A change of leader that a caller waits for.
+ * A leadership transfer in progress.
  *
- * @param target the member that is to lead
- * @param deadline when to give up, by the monotonic clock
- * @param future completes once this member sees the target lead
+ * @param target the ID of the transferee
+ * @param deadline the timeout, in nanoseconds of the monotonic clock
+ * @param future completes when this member sees the transferee as leader
  */
 public record PendingLeaderTransfer(long target, long deadline, CompletableFuture<Void> future) {
     boolean completeIfLeader(long leader) {

@@ -7,17 +7,16 @@ import io.quorate.engine.state.model.Caller;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A proposal of this member whose outcome somebody waits for.
+ * A local proposal that has not completed yet.
  *
- * @param id in the header of {@code data}
- * @param command kept, so that the local apply need not decode
- * @param caller on whose behalf
+ * @param id the request ID, also encoded in {@code data}
+ * @param command the command, kept so that this member need not decode it again
+ * @param caller the issuer
  * @param data the encoded command
- * @param deadline when to give up, by the monotonic clock
- * @param term the only term in which it may be proposed, and by this member as its leader; 0 for
- *     any
+ * @param deadline the timeout, in nanoseconds of the monotonic clock
+ * @param term if not 0, the proposal is made only while this member is the leader of that term
  * @param idempotent whether it may be applied more than once; see {@link ProposalRetries}
- * @param future completes once
+ * @param future completed exactly once
  */
 public record PendingProposal(
         long id,

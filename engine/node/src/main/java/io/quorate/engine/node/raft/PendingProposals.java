@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
 /**
- * The proposals of this member that are not answered yet, by id. Each leaves exactly once: applied,
- * timed out, or failed by the end of the member. Any thread.
+ * The local proposals in flight, by request ID. Each is removed exactly once: when it is applied,
+ * when it times out, or when the member stops. Thread-safe.
  */
 public final class PendingProposals {
     private final Map<Long, PendingProposal> byId = new ConcurrentHashMap<>();
@@ -24,11 +24,11 @@ public final class PendingProposals {
         this.metrics = metrics;
     }
 
-    /** Takes a proposal in; false, with the proposal failed, when the member has stopped. */
+    /** Registers a proposal. If the member has stopped, fails it and returns false. */
     public boolean add(PendingProposal proposal) {
         byId.put(proposal.id(), proposal);
         bytes.addAndGet(proposal.data().length);
-        // After the put, so that either this or failAll sees the other.
+        // Checked after the put, so that a concurrent close() cannot miss the proposal.
         if (closed) {
             fail(proposal, EtcdError.STOPPED);
             return false;
@@ -37,9 +37,8 @@ public final class PendingProposals {
     }
 
     /**
-     * The proposal that became this entry, or null when it is not one of ours that is waited for.
-     * The data is compared too, so that an id that was used before can never answer the wrong
-     * caller.
+     * Returns the pending proposal for an entry, or null. The data is compared too, so that a
+     * reused ID can never complete the wrong proposal.
      */
     public PendingProposal find(long id, byte[] data) {
         PendingProposal proposal = byId.get(id);
@@ -56,14 +55,17 @@ public final class PendingProposals {
     }
 
     /**
-     * Takes a proposal out that was applied and whose caller waits for more than that: its time can
-     * no longer be over, and the caller of this completes it. False when it was answered already.
+     * Removes an applied proposal without completing it, so that it can no longer time out. The
+     * caller must complete it. Returns false if it was already completed.
      */
     public boolean detach(PendingProposal proposal) {
         return remove(proposal);
     }
 
-    /** The command was applied and refused; not a failure of the proposal. */
+    /**
+     * Completes a proposal that the state machine rejected. This does not count as a failed
+     * proposal.
+     */
     public void reject(PendingProposal proposal, RuntimeException rejection) {
         if (remove(proposal)) {
             proposal.future().completeExceptionally(rejection);
@@ -78,9 +80,9 @@ public final class PendingProposals {
     }
 
     /**
-     * Fails those whose time is over. They may still be applied, at most once.
+     * Fails the proposals whose deadline has passed. They may still be applied, at most once.
      *
-     * @param timeoutError for one with this deadline
+     * @param timeoutError maps a deadline to the error to report
      */
     void expire(long now, LongFunction<EtcdError> timeoutError) {
         for (PendingProposal proposal : byId.values()) {
@@ -102,7 +104,7 @@ public final class PendingProposals {
         }
     }
 
-    /** Fails all, and each one that comes later. */
+    /** Fails all pending and future proposals with STOPPED. */
     public void close() {
         closed = true;
         for (PendingProposal proposal : byId.values()) {
@@ -118,7 +120,7 @@ public final class PendingProposals {
         return byId.size();
     }
 
-    /** Encoded size of all. */
+    /** Returns the total encoded size of the pending proposals. */
     public long bytes() {
         return bytes.get();
     }

@@ -21,7 +21,9 @@ public final class ProposalRetries {
     private long ticks;
 
     /**
-     * @param forwardTicks how many ticks a forwarded proposal may take before it is repeated
+     * Creates an empty tracker.
+     *
+     * @param forwardTicks the ticks after which a forwarded proposal is submitted again
      */
     public ProposalRetries(int forwardTicks) {
         this.forwardTicks = forwardTicks;

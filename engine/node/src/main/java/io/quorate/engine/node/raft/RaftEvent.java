@@ -9,59 +9,59 @@ import io.quorate.spi.storage.LogPosition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What happens to a replica; the raft thread takes these from its mailbox, in order. */
+/** An input of the Raft loop. Events are processed in the order in which they were posted. */
 public sealed interface RaftEvent {
-    /** Somebody proposes. */
+    /** A local proposal. */
     record Propose(PendingProposal proposal) implements RaftEvent {}
 
-    /** Somebody wants a linearizable point. */
+    /** A request for a linearizable read barrier. */
     record Read(ReadIndexQueue.Waiter waiter) implements RaftEvent {}
 
-    /** Messages that came together from another member. */
+    /** A batch of messages from a peer. */
     record Step(List<Message> messages) implements RaftEvent {}
 
-    /** A snapshot of another member has come in. */
+    /** A snapshot was received from a peer. */
     record SnapshotReceived(ReceivedSnapshot snapshot) implements RaftEvent {}
 
     /**
-     * The snapshot that arrived is the state now.
+     * A received snapshot has replaced the state.
      *
-     * @param position its position
+     * @param position the position of the snapshot
      */
     record SnapshotInstalled(LogPosition position) implements RaftEvent {}
 
-    /** How a snapshot to another member ended. */
+    /** The transfer of a snapshot to a peer has finished or failed. */
     record SnapshotSent(long to, boolean received) implements RaftEvent {}
 
-    /** Messages to another member were lost. */
+    /** Messages to a peer could not be delivered. */
     record Unreachable(long peer) implements RaftEvent {}
 
-    /** Somebody wants another leader. */
+    /** A request to transfer leadership. */
     record TransferLeader(PendingLeaderTransfer transfer) implements RaftEvent {}
 
-    /** Ticks at once, for a member that knows no leader. */
+    /** Fast-forwards the election timer if no leader is known. */
     record AdvanceTicks(int ticks) implements RaftEvent {}
 
-    /** Somebody wants a picture of raft. */
+    /** A request for the Raft status. */
     record GetStatus(CompletableFuture<RaftStatus> future) implements RaftEvent {}
 
     /**
-     * Entries were applied and are visible.
+     * Entries were applied and are visible to reads.
      *
-     * @param position the last of them
-     * @param changes the membership changes among them, as raft is to apply them
-     * @param responses what to tell raft
+     * @param position the position of the last entry
+     * @param changes the membership changes among them, for Raft to apply
+     * @param responses the messages to step into Raft
      */
     record EntriesApplied(LogPosition position, List<ConfChange> changes, List<Message> responses)
             implements RaftEvent {}
 
-    /** The state is durable up to here, so the log may let go (I4). */
+    /** The state is durable up to this position, so the log may be compacted up to it. */
     record Checkpointed(LogPosition position) implements RaftEvent {}
 
-    /** Events without content. */
+    /** Events without a payload. */
     enum Signal implements RaftEvent {
         TICK,
-        /** A write to the log has ended. */
+        /** A log write has completed or failed. */
         WRITE_COMPLETED,
         STOP
     }

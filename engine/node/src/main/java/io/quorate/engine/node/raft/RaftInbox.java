@@ -1,6 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.RaftStatus;
@@ -11,10 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The way from other threads into the raft loop. A thread that waits for the loop gets an answer in
- * any case: from the loop's last turn at the latest if it posted before that, else from here. So
- * each method first posts, and then looks whether the member ends; one of the two sees the other.
- * Any thread.
+ * Posts requests from other threads to the Raft loop and guarantees that each completes. A request
+ * posted before the last iteration is completed by the loop. Each method checks for shutdown after
+ * posting, and fails a request that the loop may have missed. Thread-safe.
  */
 public final class RaftInbox {
     private final Mailbox<RaftEvent> mailbox;
@@ -23,9 +21,11 @@ public final class RaftInbox {
     private final BooleanSupplier stopped;
 
     /**
-     * @param mailbox of the raft loop
-     * @param timeoutNanos how long a read waits for a leader
-     * @param stopped whether the member ends
+     * Creates an inbox.
+     *
+     * @param mailbox the mailbox of the Raft loop
+     * @param timeoutNanos the timeout of a read barrier
+     * @param stopped whether the member is stopping
      */
     public RaftInbox(
             Mailbox<RaftEvent> mailbox,
@@ -38,15 +38,15 @@ public final class RaftInbox {
         this.stopped = stopped;
     }
 
-    /** As {@link Node#readBarrier}. */
+    /** Returns a future that completes when a local read is linearizable. */
     public CompletableFuture<Void> readBarrier() {
         return readBarrier(Long.MAX_VALUE);
     }
 
     /**
-     * As above, and fails with TIMEOUT_WAIT_APPLIED when applying takes long.
+     * Returns a read barrier that also fails with TIMEOUT_WAIT_APPLIED if applying is slow.
      *
-     * @param applyTimeoutNanos how long, from when it is known what is to be applied
+     * @param applyTimeoutNanos the time allowed between confirming the read index and applying it
      */
     public CompletableFuture<Void> readBarrier(long applyTimeoutNanos) {
         CompletableFuture<Void> barrier = new CompletableFuture<>();
@@ -60,7 +60,7 @@ public final class RaftInbox {
         return barrier;
     }
 
-    /** A picture of raft, taken between two turns of its thread. Fails with STOPPED. */
+    /** Returns the Raft status, captured by the Raft loop. Fails with STOPPED. */
     public CompletableFuture<RaftStatus> status() {
         CompletableFuture<RaftStatus> future = new CompletableFuture<>();
         mailbox.post(new RaftEvent.GetStatus(future));
@@ -70,7 +70,7 @@ public final class RaftInbox {
         return future;
     }
 
-    /** Begins to make another member the leader. */
+    /** Starts a leadership transfer. */
     void transfer(PendingLeaderTransfer transfer) {
         mailbox.post(new RaftEvent.TransferLeader(transfer));
         if (stopped.getAsBoolean()) {
@@ -78,7 +78,7 @@ public final class RaftInbox {
         }
     }
 
-    /** What another member sent, or the transport has to tell about one. */
+    /** Posts a message from a peer or a notification from the transport. */
     public void fromPeer(RaftEvent event) {
         mailbox.post(event);
         if (stopped.getAsBoolean()

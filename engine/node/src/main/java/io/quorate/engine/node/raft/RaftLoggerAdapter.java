@@ -7,7 +7,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.engine.raft.RaftLogger;
 
-/** What the raft core tells, as lines of the log under its own name. */
+/** Forwards the log messages of the Raft module to a {@link System.Logger}. */
 public final class RaftLoggerAdapter implements RaftLogger {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.raft");
 

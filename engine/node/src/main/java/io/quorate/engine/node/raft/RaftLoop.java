@@ -39,25 +39,25 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * The raft loop; "the raft thread" is the thread that takes its turn. It alone touches the {@link
- * RawNode} and writes to the log, and it waits for nothing but its mailbox: a write to the log
- * comes back as an event when it is durable, and so does an apply. One turn:
+ * The event loop that drives Raft. The "Raft thread" is the thread that runs the current iteration.
+ * Only this loop accesses the {@link RawNode} and writes to the log. It does not wait for appends
+ * or applies; their completions come back as events. One iteration:
  *
  * <pre>
- * take all events -> step them into raft
- *                 -> propose what waits, if no write of entries is under way
- *                 -> take raft's Ready: entries and hard state to the log as one unit,
- *                                       committed entries to the apply thread,
- *                                       messages to the peers
+ * drain the mailbox -> step the events into Raft
+ *                   -> propose the waiting proposals, unless entries are being written
+ *                   -> handle Ready: entries and hard state to the log as one batch,
+ *                                    committed entries to the apply loop,
+ *                                    messages to the peers
  * </pre>
  *
- * While one write of entries is under way no further proposal is made: those that come meanwhile
- * become the next unit, together. That is the group commit; all else goes on during the write.
+ * Proposals that arrive while entries are being written accumulate into the next batch (group
+ * commit). All other work continues during the write.
  */
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** Payload of one unit, beyond a first entry of any size. */
+    /** Maximum payload of one batch. A batch always takes at least one entry. */
     private static final long MAX_BATCH_BYTES = 8 << 20;
 
     private final Mailbox<RaftEvent> mailbox;
@@ -89,19 +89,21 @@ public final class RaftLoop implements EventLoop {
     private boolean mayCampaign = true;
     private long announcedTerm;
     private boolean stopping;
-    // Of those that this member has known in its life, 0 before the first.
+    // The last leader seen since this member started, or 0.
     private long lastLeader;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
     private LogPosition applied;
     private volatile View view;
 
     /**
-     * @param mailbox where events come from
-     * @param raft new, with nothing taken from it
-     * @param conf membership that raft starts with
-     * @param applied position of the state
-     * @param disk hears when it is full for the log
-     * @param compactor of the log behind checkpoints
+     * Creates the loop.
+     *
+     * @param mailbox the source of events
+     * @param raft a new node from which no Ready has been taken
+     * @param conf the initial configuration
+     * @param applied the position of the state
+     * @param disk notified when the log runs out of space
+     * @param compactor compacts the log after checkpoints
      */
     public RaftLoop(
             Mailbox<RaftEvent> mailbox,
@@ -148,38 +150,40 @@ public final class RaftLoop implements EventLoop {
         campaignIfSoleVoter();
     }
 
-    /** What the raft thread calls outside of itself. */
+    /** Callbacks that the Raft thread makes to other components. */
     public interface Callbacks {
-        /** Committed entries, durable here. */
+        /** Applies committed entries that are durable locally. */
         void apply(List<Entry> entries, List<Message> responses);
 
-        /** Index up to which the state is seen, which may be further than raft has heard. */
+        /**
+         * Returns the index that is visible to reads, which may be ahead of Raft's applied index.
+         */
         long appliedIndex();
 
-        /** A snapshot to put in the place of the state, after all entries given to apply. */
+        /** Installs a snapshot after all entries passed to {@link #apply}. */
         void install(ReceivedSnapshot snapshot);
 
-        /** This member leads, and has applied all that earlier leaders committed. */
+        /** Called when this member is the leader and has applied all entries of earlier terms. */
         void onLeaderReady(long term);
 
-        /** This member led, and does not any more. */
+        /** Called when this member stops being the leader. */
         void onLeadershipLost();
 
-        /** Membership changes were applied. */
+        /** Called after membership changes were applied. */
         void onMembershipChanged();
 
-        /** Why a proposal with this deadline may have got no answer. */
+        /** Returns the error for a proposal with this deadline that has timed out. */
         EtcdError timeoutError(long deadline);
 
-        /** The loop ended by this error. */
+        /** Called with the error that terminated the loop. */
         void onFailure(Throwable cause);
     }
 
     /**
-     * What other threads see of raft.
+     * An immutable view of the Raft state for other threads.
      *
-     * @param leader 0 for none
-     * @param isLeader whether this member is it
+     * @param leader the ID of the leader, or 0 if none is known
+     * @param isLeader whether this member is the leader
      */
     public record View(long leader, boolean isLeader, long term, long commit, ConfState conf) {}
 
@@ -187,24 +191,24 @@ public final class RaftLoop implements EventLoop {
         return view;
     }
 
-    /** When this member last heard of another leader than before, by the monotonic clock. */
+    /** Returns the monotonic time at which this member last saw a new leader. */
     public OptionalLong leaderChangedAt() {
         return leaderChangedAt;
     }
 
-    /** Any thread. */
+    /** Posts an event. Thread-safe. */
     public void post(RaftEvent event) {
         mailbox.post(event);
     }
 
-    /** Any thread. Ticks that come while the loop has not taken the last one are dropped. */
+    /** Posts a tick, unless the previous one is still queued. Thread-safe. */
     public void tick() {
         if (tickPosted.compareAndSet(false, true)) {
             mailbox.post(RaftEvent.Signal.TICK);
         }
     }
 
-    /** Any thread. Makes so many ticks pass at once, if no leader is known. */
+    /** Fast-forwards the election timer if no leader is known. Thread-safe. */
     public void advanceTicks(int ticks) {
         mailbox.post(new RaftEvent.AdvanceTicks(ticks));
     }
@@ -214,7 +218,10 @@ public final class RaftLoop implements EventLoop {
         return !mailbox.isEmpty();
     }
 
-    /** To put a snapshot in place is to wait for the log, whose own thread brings work too. */
+    /**
+     * Installing a snapshot blocks on the log, whose own thread also submits work, so it must not
+     * run inline.
+     */
     @Override
     public boolean canRunInline() {
         return snapshotApplier.isIdle();
@@ -237,7 +244,8 @@ public final class RaftLoop implements EventLoop {
             if (!stopping) {
                 return true;
             }
-            // The log may still be as it was before a snapshot, which the next start looks at.
+            // The log may still predate an installed snapshot, which the next start must be able to
+            // detect.
             if (!snapshotApplier.ownsLog()) {
                 storage.saveCommit();
             }
@@ -249,8 +257,8 @@ public final class RaftLoop implements EventLoop {
     }
 
     /**
-     * The member counts as stopped by now, so that a thread that posts a read later sees that
-     * itself.
+     * Fails the remaining requests. The member is already marked as stopped, so threads that post
+     * later fail their own requests.
      */
     private void failPendingRequests() {
         mailbox.drainTo(events);
@@ -288,15 +296,16 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
             case RaftEvent.EntriesApplied report -> entriesApplied(report);
-            // A member that gets a snapshot goes on with the entries behind it. While one is put in
-            // place here, the state is ahead of the log.
+            // Do not compact while a snapshot is being sent, because its receiver needs the
+            // following entries, or while one is being installed, because the state is then ahead
+            // of the log.
             case RaftEvent.Checkpointed(LogPosition position) -> {
                 if (snapshotsInFlight == 0 && !snapshotApplier.ownsLog()) {
                     compactor.compact(storage, position, writes.isDiskFull());
                 }
             }
             case RaftEvent.Signal.TICK -> handleTick();
-            // Looked for after each event anyway; the signal only wakes the loop.
+            // Only wakes the loop; completed writes are polled in every iteration.
             case RaftEvent.Signal.WRITE_COMPLETED -> {}
             case RaftEvent.Signal.STOP -> stopping = true;
         }
@@ -308,10 +317,10 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    /** False for a proposal that raft has dropped. */
+    /** Steps a message into Raft. Returns false if it is a proposal that Raft dropped. */
     private boolean step(Message message) {
-        // Entries would pile up in the heap. The leader finds out what is missing when there is
-        // space; its heartbeats keep it known.
+        // On a full disk, entries would accumulate in memory. The leader resends them later, and
+        // its heartbeats are still processed.
         boolean carriesEntries =
                 message.type() == MessageType.PROP || message.type() == MessageType.APP;
         if (carriesEntries && writes.isDiskFull()) {
@@ -334,7 +343,7 @@ public final class RaftLoop implements EventLoop {
         waiting.addAll(retries.tick(applied.term()));
         waiting.removeIf(proposal -> !proposals.isPending(proposal));
         forwarded.tick();
-        // A transfer that fails ends without a change of leader.
+        // A failed leadership transfer ends without a leader change.
         if (view.isLeader) {
             forwarded.retry(this::step);
         }
@@ -350,10 +359,11 @@ public final class RaftLoop implements EventLoop {
     }
 
     /**
-     * A leader whose disk is full applies nothing any more, while the others may well go on: then
-     * one of them is to lead. Without a majority of others nothing can be written anyway, and a
-     * leader that stays confirms reads. A member without the last entry may have a full disk too:
-     * then its vote would wait for space, and nobody would be elected.
+     * Transfers leadership away from a leader whose disk is full, because it cannot apply entries
+     * although the other members could. This requires a majority of other members that have the
+     * last entry. Without a majority no write can succeed anyway, and a leader that stays can still
+     * confirm reads. A member that lacks the last entry may have a full disk too; its vote would
+     * wait for space, and the election would stall.
      */
     private void transferLeadershipOnFullDisk() {
         RaftStatus status = raft.status();
@@ -372,7 +382,10 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    /** Stops as soon as a leader is known: its silence is counted from then on. */
+    /**
+     * Stops as soon as a leader is known, because the election timer then measures that leader's
+     * silence.
+     */
     private void handleAdvanceTicks(int ticks) {
         for (int i = 0; i < ticks && view.leader == 0; i++) {
             raft.tick();
@@ -380,7 +393,8 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void entriesApplied(RaftEvent.EntriesApplied report) throws ProposalDroppedException {
-        // Raft takes the membership of a snapshot at once; what was on its way then is in it.
+        // Raft adopts a snapshot's configuration immediately, and that includes all earlier
+        // changes.
         if (report.position().index() > snapshotApplier.index()) {
             report.changes().forEach(this::changeConf);
         }
@@ -399,7 +413,7 @@ public final class RaftLoop implements EventLoop {
         }
         reads.applied(applied.index());
         campaignIfSoleVoter();
-        // The first entry of its own term tells a leader that it has all earlier ones.
+        // Once a leader has applied an entry of its own term, it has applied all earlier entries.
         if (view.isLeader && announcedTerm != view.term && applied.term() == view.term) {
             announcedTerm = view.term;
             callbacks.onLeaderReady(view.term);
@@ -411,7 +425,10 @@ public final class RaftLoop implements EventLoop {
         view = new View(view.leader, view.isLeader, view.term, view.commit, conf);
     }
 
-    /** Nobody else can be elected, so there is nothing to wait for once the membership is known. */
+    /**
+     * Skips the election timeout if this member is the only voter and has applied the committed
+     * configuration.
+     */
     private void campaignIfSoleVoter() {
         boolean soleVoter = view.conf.voters().equals(List.of(memberId));
         if (mayCampaign && soleVoter && applied.index() >= startCommit) {
@@ -436,7 +453,7 @@ public final class RaftLoop implements EventLoop {
                 handleReady(raft.ready());
             }
             again = finishWrites();
-            // A round that was just confirmed leaves the place to reads that came meanwhile.
+            // A confirmed ReadIndex round lets the reads that arrived meanwhile start the next one.
         } while (again || reads.canStart() || mayResendRead());
     }
 
@@ -464,7 +481,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void propose() {
-        // The leader elsewhere needs no space here.
+        // Forwarding to a remote leader needs no local disk space.
         boolean writing = writes.hasPendingEntries() && (view.isLeader || !writes.isDiskFull());
         if (waiting.isEmpty() || writing || proposalsPaused || !canReachLeader()) {
             return;
@@ -474,7 +491,7 @@ public final class RaftLoop implements EventLoop {
         long bytes = 0;
         while (!waiting.isEmpty() && (bytes < MAX_BATCH_BYTES || batch.isEmpty())) {
             PendingProposal proposal = waiting.poll();
-            // One that timed out while it waited is better not made at all.
+            // Do not propose what has already timed out.
             if (!proposals.isPending(proposal)) {
                 continue;
             }
@@ -496,7 +513,7 @@ public final class RaftLoop implements EventLoop {
         try {
             raft.propose(entries);
         } catch (ProposalDroppedException e) {
-            // Nothing of it is in the log; it is tried again at the next tick.
+            // Nothing was appended, so retry at the next tick.
             batch.reversed().forEach(waiting::addFirst);
             proposalsPaused = true;
             return;
@@ -538,9 +555,10 @@ public final class RaftLoop implements EventLoop {
     }
 
     /**
-     * Requests for votes leave when the term and the own vote that come with them are durable. Raft
-     * lets them go at once; but a candidate that others elect meanwhile, and that crashes and
-     * forgets its term, could be elected in that term once more, with another log (§5.2).
+     * Returns the vote requests, which must be delayed until the new term and the candidate's own
+     * vote are durable. Raft releases them immediately, but a candidate that wins, crashes and
+     * loses its term could be elected again in that term with a different log (Raft paper, section
+     * 5.2).
      */
     private static List<Message> voteRequests(Ready ready) {
         List<Message> requests = List.of();
@@ -555,7 +573,8 @@ public final class RaftLoop implements EventLoop {
                         || ready.messages().stream()
                                 .anyMatch(message -> message.to() == RawNode.APPEND_THREAD);
         if (!persisted) {
-            throw new IllegalStateException("raft asks for votes in a term that it does not keep");
+            throw new IllegalStateException(
+                    "Ready has vote requests but does not persist the term");
         }
         return requests;
     }
@@ -619,7 +638,7 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    /** Answers raft for the writes that are durable, in order; false when there were none. */
+    /** Delivers the responses of durable writes, in order. Returns false if there were none. */
     private boolean finishWrites() throws ProposalDroppedException {
         boolean any = false;
         for (List<Message> responses = writes.pollCompleted();
@@ -638,17 +657,17 @@ public final class RaftLoop implements EventLoop {
         return any;
     }
 
-    /** Ends the loop; what is durable stays so. */
+    /** Signals the loop to stop. */
     public void stop() {
         LOG.log(INFO, "stopping raft", LogFields.of("local-member-id", Long.toHexString(memberId)));
         mailbox.post(RaftEvent.Signal.STOP);
     }
 
-    /** Cuts the log behind a checkpoint. */
+    /** Compacts the log after a checkpoint. */
     public record LogCompactor(long catchUpEntries, long maxLogBytes) {
         /**
-         * Lets go of the entries before the durable state (I4), but for those that slow followers
-         * may still want. A log beyond its bound, or on a full disk, keeps none for them.
+         * Discards the entries up to the durable state, except for the catch-up entries for slow
+         * followers. None are retained if the log exceeds its size limit or the disk is full.
          */
         private void compact(RaftLogStorage storage, LogPosition durable, boolean diskFull) {
             boolean tooLarge = diskFull || storage.sizeOnDisk() > maxLogBytes;

@@ -4,7 +4,7 @@ import io.quorate.engine.raft.RaftStatus;
 
 import java.util.stream.Collectors;
 
-/** A picture of raft as JSON, with the field names of etcd's {@code raft.status} (HT-14). */
+/** Formats the Raft status as JSON with the field names of etcd's {@code raft.status}. */
 public final class RaftStatusJson {
     private RaftStatusJson() {}
 

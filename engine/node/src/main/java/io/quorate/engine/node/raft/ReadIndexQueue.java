@@ -14,18 +14,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Linearizable reads by read index (Raft dissertation §6.4). One raft round serves all callers that
- * came before it started; one round is in flight at most, and callers that come meanwhile wait for
+ * Batches linearizable reads into ReadIndex rounds (Raft dissertation, section 6.4). A round serves
+ * all reads that arrived before it started. At most one round is in flight; later reads wait for
  * the next.
  *
  * <pre>
- * arrived   --start-->      in flight   --confirmed-->   confirmed   --applied-->   done
+ * queued   --start-->   in flight   --confirm-->   confirmed   --applied-->   done
  * </pre>
  *
- * Raft thread only.
+ * Confined to the Raft thread.
  */
 public final class ReadIndexQueue {
-    /** Raft may lose a round without a word, for want of a leader; it is then asked again. */
+    /**
+     * Raft silently drops a request if there is no leader, so it is retried after this many ticks.
+     */
     private static final int RETRY_TICKS = 5;
 
     private final NodeMetrics metrics;
@@ -33,13 +35,15 @@ public final class ReadIndexQueue {
     private List<Waiter> queued = new ArrayList<>();
     private List<Waiter> inFlight = List.of();
 
-    // The round in flight was asked for under each id from the first to the last.
+    // The range of request IDs used for the round in flight.
     private long firstId;
     private long lastId;
     private int ticksInFlight;
 
     /**
-     * @param initialId as unlike those of earlier lives of this member as request ids are
+     * Creates an empty queue.
+     *
+     * @param initialId the initial ID, which must differ from the IDs used before a restart
      */
     public ReadIndexQueue(NodeMetrics metrics, long initialId) {
         this.metrics = metrics;
@@ -50,12 +54,12 @@ public final class ReadIndexQueue {
         queued.add(waiter);
     }
 
-    /** Whether somebody waits for a round, and none is in flight. */
+    /** Returns whether reads are queued and no round is in flight. */
     boolean canStart() {
         return inFlight.isEmpty() && !queued.isEmpty();
     }
 
-    /** Starts the next round if it may. */
+    /** Starts the next round, if possible. */
     void start(RawNode raft) {
         if (canStart()) {
             inFlight = queued;
@@ -74,9 +78,9 @@ public final class ReadIndexQueue {
     }
 
     /**
-     * Raft confirmed a round; its callers are served when {@code applied} gets there.
+     * Handles a confirmed read index. The reads complete once that index is applied.
      *
-     * @param now by the monotonic clock
+     * @param now the monotonic time in nanoseconds
      */
     void confirm(ReadState state, long applied, long now) {
         if (inFlight.isEmpty() || !belongsToCurrentRound(state.context())) {
@@ -92,14 +96,14 @@ public final class ReadIndexQueue {
         }
     }
 
-    /** Serves the callers whose index is reached. */
+    /** Completes the reads whose index has been applied. */
     void applied(long index) {
         while (!confirmed.isEmpty() && confirmed.getFirst().index <= index) {
             confirmed.removeFirst().complete();
         }
     }
 
-    /** One tick: asks again for a round that got lost, and gives up callers that waited long. */
+    /** Retries the round in flight if it is overdue, and fails reads that have timed out. */
     void tick(RawNode raft, long now) {
         if (!inFlight.isEmpty() && ++ticksInFlight % RETRY_TICKS == 0) {
             raft.readIndex(nextContext());
@@ -117,16 +121,13 @@ public final class ReadIndexQueue {
         }
     }
 
-    /**
-     * Another leader than the last one was elected, which knows nothing of the round in flight
-     * (SE-22).
-     */
+    /** Fails the round in flight with LEADER_CHANGED, because the new leader does not know it. */
     void leaderChanged() {
         fail(inFlight, EtcdError.LEADER_CHANGED);
         inFlight = List.of();
     }
 
-    /** Fails all. */
+    /** Fails all reads with STOPPED. */
     void close() {
         fail(queued, EtcdError.STOPPED);
         fail(inFlight, EtcdError.STOPPED);
@@ -136,8 +137,8 @@ public final class ReadIndexQueue {
     }
 
     /**
-     * No context is used twice. A leader of etcd 3.5 or 3.6 tells its rounds of heartbeats apart by
-     * it, and would count late answers to the first attempt for the second.
+     * Returns a unique context. An etcd 3.5 or 3.6 leader identifies heartbeat rounds by their
+     * context, and would count late responses to an earlier attempt towards a retry.
      */
     private byte[] nextContext() {
         return ByteBuffer.allocate(Long.BYTES).putLong(++lastId).array();
@@ -153,7 +154,10 @@ public final class ReadIndexQueue {
         return failMatching(waiters, waiter -> waiter.isExpired(now), EtcdError.TIMEOUT);
     }
 
-    /** Nearly always there is none, and then nothing is copied. */
+    /**
+     * Fails the matching reads and returns the others. Does not copy in the common case that none
+     * match.
+     */
     private List<Waiter> failMatching(
             List<Waiter> waiters, Predicate<Waiter> condition, EtcdError error) {
         if (waiters.stream().noneMatch(condition)) {
@@ -171,12 +175,12 @@ public final class ReadIndexQueue {
     }
 
     /**
-     * One caller.
+     * One pending read.
      *
-     * @param barrier completes when its reads are linearizable
-     * @param deadline when to give up with TIMEOUT, by the monotonic clock
-     * @param applyTimeoutNanos how long this member may take to apply what raft confirmed, before
-     *     TIMEOUT_WAIT_APPLIED (SE-24)
+     * @param barrier completes when a local read is linearizable
+     * @param deadline the monotonic time at which it fails with TIMEOUT
+     * @param applyTimeoutNanos the time allowed for applying the confirmed index, after which it
+     *     fails with TIMEOUT_WAIT_APPLIED
      */
     public record Waiter(CompletableFuture<Void> barrier, long deadline, long applyTimeoutNanos) {
         private boolean isExpired(long now) {

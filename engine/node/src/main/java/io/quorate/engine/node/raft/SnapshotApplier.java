@@ -9,30 +9,32 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Puts a snapshot of another member in the place of this member's state and log. Term and vote are
- * written first, then the state is replaced, then the log begins anew behind it; a crash between
- * the last two leaves a state ahead of its log, which the next start makes up for (I5).
+ * Replaces the state and the log of this member with a received snapshot. It persists the term and
+ * vote, replaces the state, and then resets the log. A crash between the last two steps leaves the
+ * state ahead of the log, which the next start repairs.
  *
  * <pre>
- * state      what goes on                                 next
+ * state      activity                       next state  trigger
  *
- * IDLE       nothing                                      OFFERED    {@link #offer}: one has arrived
- * OFFERED    raft looks at it                             WRITING    {@link #accept}: raft goes on from there
- *                                                         IDLE       {@link #discardIfIgnored}: raft is further already
- * WRITING    its term and vote are on their way to disk   REPLACING  {@link #onWritesCompleted}
- * REPLACING  the apply thread replaces the state          IDLE       {@link #resetLog} and {@link #finish}
- *                                                         REFUSED    {@link #resetLog}: the disk is full
- * REFUSED    the state is the new one, the log the old    IDLE       the same, tried again by {@link #tick}
+ * IDLE       none                           OFFERED     offer
+ * OFFERED    Raft examines the snapshot     WRITING     accept
+ *                                           IDLE        discardIfIgnored
+ * WRITING    term and vote are persisted    REPLACING   onWritesCompleted
+ * REPLACING  the apply thread installs it   IDLE        resetLog, then finish
+ *                                           DISK_FULL   resetLog fails
+ * DISK_FULL  new state, old log             IDLE        resetLog is retried after tick
  * </pre>
  *
- * <p>From WRITING on the log belongs to the snapshot: what raft wants written meanwhile belongs
- * behind it, and is held back. Raft thread only.
+ * <p>From WRITING onward this class owns the log: later writes belong after the snapshot and are
+ * deferred. Confined to the Raft thread.
  */
 final class SnapshotApplier {
     private enum State {
@@ -49,18 +51,19 @@ final class SnapshotApplier {
     private final Consumer<ReceivedSnapshot> replaceState;
     private final List<Message> deferred = new ArrayList<>();
     private State state = State.IDLE;
-    // From OFFERED on.
-    private ReceivedSnapshot snapshot;
-    // Raft's word on it, from WRITING on.
-    private Message appendMessage;
+    // Set from OFFERED onward.
+    private @Nullable ReceivedSnapshot snapshot;
+    // The STORAGE_APPEND message with the snapshot; set from WRITING onward.
+    private @Nullable Message appendMessage;
     private long index;
-    // Both in REFUSED.
+    // Both are used in DISK_FULL.
     private LogPosition installedPosition;
     private int ticksToRetry;
 
     /**
-     * @param replaceState puts a snapshot in the place of the state, behind all that is to be
-     *     applied
+     * Creates an idle applier.
+     *
+     * @param replaceState installs a snapshot after all entries that are queued for apply
      */
     SnapshotApplier(
             RaftLogStorage storage,
@@ -77,20 +80,23 @@ final class SnapshotApplier {
         return state == State.IDLE;
     }
 
-    /** Whether the log belongs to a snapshot: what is to be written now is held back. */
+    /** Returns whether a snapshot is being installed, so that log writes must be deferred. */
     boolean ownsLog() {
         return state.compareTo(State.WRITING) >= 0;
     }
 
-    /** Index of the last snapshot that raft took, 0 before the first. */
+    /** Returns the index of the last snapshot that Raft accepted, or 0. */
     long index() {
         return index;
     }
 
-    /** A snapshot has arrived, and raft is to see it; false, with the snapshot failed, if not. */
+    /**
+     * Registers a received snapshot before it is stepped into Raft. If another is in progress,
+     * fails it and returns false.
+     */
     boolean offer(ReceivedSnapshot received) {
         if (state != State.IDLE) {
-            received.fail(new IllegalStateException("another snapshot is being put in place"));
+            received.fail(new IllegalStateException("another snapshot is being installed"));
             return false;
         }
         snapshot = received;
@@ -98,11 +104,11 @@ final class SnapshotApplier {
         return true;
     }
 
-    /** Raft takes the snapshot that was offered: it wants to begin its log behind it. */
+    /** Starts installing the offered snapshot, which Raft has accepted. */
     void accept(Message message) {
         if (state != State.OFFERED
                 || snapshot.message().snapshot().index() != message.snapshot().index()) {
-            throw new IllegalStateException("raft took a snapshot that did not arrive");
+            throw new IllegalStateException("Raft accepted a snapshot that was not offered");
         }
         appendMessage = message;
         index = message.snapshot().index();
@@ -110,7 +116,7 @@ final class SnapshotApplier {
         writes.addBeforeSnapshot(LogWriteQueue.hardState(message));
     }
 
-    /** Raft has seen the offer. What it did not take has been overtaken by entries. */
+    /** Discards the offered snapshot if Raft ignored it as stale. */
     void discardIfIgnored() {
         if (state == State.OFFERED) {
             snapshot.ignore();
@@ -118,12 +124,12 @@ final class SnapshotApplier {
         }
     }
 
-    /** Raft wants this written; only while {@link #ownsLog}. */
+    /** Defers a log write. Allowed only while {@link #ownsLog} is true. */
     void defer(Message message) {
         deferred.add(message);
     }
 
-    /** Some writes have ended. When all have, the state is next. */
+    /** Starts replacing the state once all queued log writes are durable. */
     void onWritesCompleted() {
         if (state == State.WRITING && writes.isEmpty()) {
             state = State.REPLACING;
@@ -131,7 +137,7 @@ final class SnapshotApplier {
         }
     }
 
-    /** The state is replaced: begins the log anew behind it. False when there is no space yet. */
+    /** Resets the log after the state has been replaced. Returns false if the disk is full. */
     boolean resetLog(LogPosition position) {
         try {
             storage.reset(position.index(), position.term());
@@ -148,13 +154,16 @@ final class SnapshotApplier {
         return true;
     }
 
-    /** Where the state stands, when {@link #resetLog} is to be tried again now. */
+    /** Returns the installed position if {@link #resetLog} is due for a retry. */
     Optional<LogPosition> tick() {
         boolean due = state == State.DISK_FULL && --ticksToRetry == 0;
         return due ? Optional.of(installedPosition) : Optional.empty();
     }
 
-    /** All is in place. Raft is answered; returns what was held back, oldest first. */
+    /**
+     * Completes the installation and queues Raft's responses. Returns the deferred writes, oldest
+     * first.
+     */
     List<Message> finish() {
         writes.add(List.of(), null, appendMessage.responses());
         snapshot.future().complete(null);
@@ -170,7 +179,7 @@ final class SnapshotApplier {
         appendMessage = null;
     }
 
-    /** The member ends; whoever sent the snapshot hears so. */
+    /** Fails the snapshot in progress with STOPPED. */
     void close() {
         if (snapshot != null) {
             snapshot.future().completeExceptionally(EtcdError.STOPPED.exception());

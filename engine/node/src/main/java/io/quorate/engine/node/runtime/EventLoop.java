@@ -1,29 +1,30 @@
 package io.quorate.engine.node.runtime;
 
 /**
- * One of the loops of a replica, each of which owns a part of its state, cut into turns: its {@link
- * Workers} decide when a turn happens, and in which thread.
+ * An event loop that owns part of a member's state. {@link Workers} decides when, and on which
+ * thread, each iteration runs.
  */
 public interface EventLoop {
     /**
-     * Does what has come up, without waiting for more. Turns of one loop never overlap.
+     * Runs one iteration: processes the pending work without waiting for more. Iterations of one
+     * loop never overlap.
      *
-     * @return false when this was the last one
+     * @return false if the loop has terminated
      */
     boolean runOnce();
 
-    /** Whether a turn would find something to do. */
+    /** Returns whether work is pending. */
     boolean hasWork();
 
     /**
-     * Whom to tell, after the first turn, that there is work where there was none. Told by the
-     * thread that brings it.
+     * Registers a callback that the submitting thread invokes when the queue becomes non-empty.
+     * Takes effect after the first iteration.
      */
     void setWakeup(Runnable wakeup);
 
     /**
-     * Whether the next turn may happen in any thread that brings work: it does little and waits for
-     * nobody. Asked between turns.
+     * Returns whether the next iteration may run on the thread that submits work, because it is
+     * short and does not block. Called between iterations.
      */
     default boolean canRunInline() {
         return false;

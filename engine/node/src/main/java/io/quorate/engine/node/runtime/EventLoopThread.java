@@ -1,33 +1,35 @@
 package io.quorate.engine.node.runtime;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Takes the turns of a loop in a thread of its own and, if the loop may turn anywhere, also in the
- * thread that brings work while the loop is idle: with little to do a call wakes one thread less.
- * Such a thread takes one turn; what came up meanwhile is done by the loop's own, so that nobody
- * works for the others without end, and that there are batches.
+ * Runs an event loop on a dedicated thread. If the loop is idle and allows it, the thread that
+ * submits work runs one iteration inline instead, which saves a thread wakeup under light load.
+ * Work that arrives during that iteration is left to the dedicated thread, so the submitting thread
+ * is not held indefinitely and batches still form.
  */
 public final class EventLoopThread implements Workers.Worker {
     private final EventLoop loop;
     private final Thread thread;
 
-    /** Whether somebody takes a turn now; the own thread does first. */
+    /** Whether an iteration is in progress. The dedicated thread runs the first. */
     private final AtomicBoolean running = new AtomicBoolean(true);
 
     private volatile boolean terminated;
 
-    /** The thread that takes the turn. */
-    private volatile Thread runningThread;
+    /** The thread that is running the current iteration. */
+    private volatile @Nullable Thread runningThread;
 
     private EventLoopThread(String name, EventLoop loop) {
         this.loop = loop;
-        // A platform thread: it does file I/O, and nobody may interrupt it.
+        // A platform thread, because it does file I/O. It must not be interrupted.
         this.thread = Thread.ofPlatform().name(name).unstarted(this::run);
     }
 
-    /** Begins to take the turns, the first one in the new thread. */
+    /** Starts the thread, which runs the first iteration. */
     public static EventLoopThread start(String name, EventLoop loop) {
         EventLoopThread worker = new EventLoopThread(name, loop);
         loop.setWakeup(worker::wake);
@@ -42,15 +44,16 @@ public final class EventLoopThread implements Workers.Worker {
                 runOnce();
             } else {
                 LockSupport.park(this);
-                // Nobody may interrupt this thread; a stray interrupt must not make the loop spin.
+                // Clear a stray interrupt, or park() would return immediately and the loop would
+                // spin.
                 Thread.interrupted();
             }
         }
     }
 
     /**
-     * Work that comes during a turn wakes nobody: the thread that takes the turn looks again after
-     * it.
+     * Runs one iteration. Work that arrives meanwhile triggers no wakeup, so the caller must check
+     * for it afterwards.
      */
     private void runOnce() {
         runningThread = Thread.currentThread();
@@ -59,7 +62,7 @@ public final class EventLoopThread implements Workers.Worker {
         if (more) {
             running.set(false);
         } else {
-            terminated = true; // and taken for ever
+            terminated = true; // "running" stays set, so no further iteration starts
         }
     }
 
@@ -77,7 +80,7 @@ public final class EventLoopThread implements Workers.Worker {
         }
     }
 
-    /** Whether somebody takes a turn at this moment. */
+    /** Returns whether an iteration is in progress. */
     boolean isRunning() {
         return running.get();
     }
@@ -89,7 +92,7 @@ public final class EventLoopThread implements Workers.Worker {
             try {
                 thread.join();
             } catch (InterruptedException e) {
-                // The storage must not be closed under a thread that uses it.
+                // Keep waiting: the storage must not be closed while the thread is using it.
                 interrupted = true;
             }
         }

@@ -5,15 +5,15 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Messages from many threads to one reader. A post is one compare-and-set, and wakes the reader
- * only when the box was empty; the reader takes everything at once, oldest first. That is what
- * makes batches: whatever was posted while the reader was busy comes out together.
+ * A lock-free multi-producer, single-consumer queue. Posting takes one compare-and-set and wakes
+ * the consumer only if the mailbox was empty. The consumer drains all messages at once, oldest
+ * first, so messages posted while it is busy form a batch.
  */
 public final class Mailbox<T> {
     private final AtomicReference<Link<T>> newest = new AtomicReference<>();
     private volatile Runnable wakeup = () -> {};
 
-    /** Called by the thread that posts into the empty box. */
+    /** Registers the callback that a producer invokes when it posts to an empty mailbox. */
     public void setWakeup(Runnable wakeup) {
         this.wakeup = wakeup;
     }
@@ -34,7 +34,7 @@ public final class Mailbox<T> {
         return newest.get() == null;
     }
 
-    /** Appends everything posted; false when there was nothing. */
+    /** Appends all posted messages to {@code target}. Returns false if there were none. */
     public boolean drainTo(Deque<T> target) {
         Link<T> link = newest.getAndSet(null);
         if (link == null) {

@@ -1,20 +1,18 @@
 package io.quorate.engine.node.runtime;
 
-import io.quorate.engine.node.proposal.RequestIdGenerator;
-
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Everything of the outer world that a replica uses beside its storage and its transport: the place
- * where a simulation takes hold of it.
+ * The clocks, randomness and threads that a member uses. The simulator replaces them to run members
+ * deterministically.
  *
- * @param nanoTime monotonic clock, in nanoseconds; for time-outs and durations
- * @param wallClock for ids (see {@link RequestIdGenerator}) and for the end of JSON Web Tokens
- * @param ticker drives raft's elections and heartbeats
- * @param random draws election time-outs
- * @param workers run the replica's loops
+ * @param nanoTime a monotonic clock in nanoseconds, for timeouts and durations
+ * @param wallClock the time of day, for request IDs and the expiry of JSON Web Tokens
+ * @param ticker drives Raft's election and heartbeat timers
+ * @param random randomizes election timeouts
+ * @param workers runs the event loops
  */
 public record NodeRuntime(
         LongSupplier nanoTime,
@@ -22,7 +20,7 @@ public record NodeRuntime(
         Ticker ticker,
         RandomGenerator random,
         Workers workers) {
-    /** The system's clocks and threads. */
+    /** Returns a runtime with the system clocks and real threads. */
     public static NodeRuntime system() {
         return new NodeRuntime(
                 System::nanoTime,

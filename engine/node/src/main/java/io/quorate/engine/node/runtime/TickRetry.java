@@ -3,27 +3,28 @@ package io.quorate.engine.node.runtime;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Something to be tried again with the next tick of raft's clock. Not at once: a member refuses
- * proposals for as long as much of its log is still to be applied, and to ask again at once would
- * keep it from applying. Any thread.
+ * Retries an action at the next Raft tick. A member rejects proposals while its apply backlog is
+ * long, and retrying immediately would keep it from working off that backlog. Thread-safe.
  */
 public final class TickRetry {
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Runnable attempt;
 
     /**
-     * @param attempt runs in the thread that ticks; may ask for the next tick again
+     * Creates an idle retry.
+     *
+     * @param attempt runs on the ticker thread and may schedule another retry
      */
     public TickRetry(Runnable attempt) {
         this.attempt = attempt;
     }
 
-    /** Asks for one more attempt, however often it is called before the next tick. */
+    /** Schedules one attempt. Further calls before the next tick have no effect. */
     public void schedule() {
         scheduled.set(true);
     }
 
-    /** A tick of raft's clock. */
+    /** Runs the attempt if it is scheduled. */
     public void tick() {
         if (scheduled.compareAndSet(true, false)) {
             attempt.run();

@@ -5,18 +5,18 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Where the replica's logical clock, and what it does now and then, get their ticks from. */
+/** Schedules periodic ticks, for Raft's logical clock and for periodic tasks. */
 public interface Ticker {
-    /** Calls {@code tick} once per period from a thread of its own, until the handle is closed. */
+    /** Calls {@code tick} once per period on a dedicated thread, until the handle is closed. */
     Handle start(Duration period, Runnable tick);
 
-    /** Running ticks. */
+    /** Cancels the ticks when closed. */
     interface Handle extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** Ticks of the system's monotonic clock. */
+    /** Returns a ticker that follows the system's monotonic clock. */
     static Ticker system() {
         return (period, tick) -> {
             ScheduledExecutorService timer =

@@ -5,26 +5,28 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What runs the loops of a replica. In a member these are threads; a simulation takes the turns of
- * all loops of all members in one thread, in an order of its own.
+ * Runs the event loops and background tasks of a member. In production it uses threads; the
+ * simulator runs the loops of all members on one thread, in an order of its choice.
  */
 public interface Workers {
-    /** Runs a loop until its last turn. */
+    /** Runs a loop until it terminates. */
     Worker start(String name, EventLoop loop);
 
-    /** Runs a short task once, some time; tasks may run at the same time. */
+    /** Runs a short task asynchronously. Tasks may run concurrently. */
     void execute(String name, Runnable task);
 
-    /** The same, not before so many nanoseconds have passed. */
+    /** Runs a short task asynchronously after a delay in nanoseconds. */
     void executeAfter(long nanos, String name, Runnable task);
 
-    /** A loop that runs. */
+    /** A handle to a running loop. */
     interface Worker {
-        /** Returns after the last turn; at once when called from inside a turn. */
+        /** Waits for the loop to terminate. Returns immediately if called from the loop itself. */
         void join();
     }
 
-    /** A thread for each loop, and a virtual thread for each task. */
+    /**
+     * Returns an implementation with one platform thread per loop and one virtual thread per task.
+     */
     static Workers threads() {
         return new Workers() {
             @Override

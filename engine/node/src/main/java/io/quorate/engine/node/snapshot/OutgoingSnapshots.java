@@ -12,13 +12,13 @@ import java.util.Iterator;
 import java.util.function.Supplier;
 
 /**
- * Snapshots that raft asked for, as views of the state that wait to be sent. A snapshot is what the
- * last commit of the state left; the log reaches back to it, for it is cut behind the durable state
- * only. Raft thread only.
+ * Holds the read views behind the snapshots that Raft has requested but not yet sent. A snapshot is
+ * the state as of its last commit. The log always continues from there, because it is compacted
+ * only up to the durable state. Confined to the Raft thread.
  */
 public final class OutgoingSnapshots {
 
-    /** A view that raft did not send after so many ticks will not be sent. */
+    /** A view that Raft has not sent after this many ticks is closed. */
     private static final int MAX_AGE_TICKS = 10;
 
     private final Supplier<ReadView> views;
@@ -26,14 +26,16 @@ public final class OutgoingSnapshots {
     private final Deque<PendingView> pending = new ArrayDeque<>();
 
     /**
-     * @param views opens a view of the state
+     * Creates an empty set of snapshots.
+     *
+     * @param views opens a read view of the state
      */
     public OutgoingSnapshots(Supplier<ReadView> views, SnapshotFormat format) {
         this.format = format;
         this.views = views;
     }
 
-    /** Takes a snapshot. */
+    /** Creates a snapshot of the current state. */
     public Snapshot create() throws SnapshotPendingException {
         ReadView view = views.get();
         LogPosition position = view.applied();
@@ -46,7 +48,7 @@ public final class OutgoingSnapshots {
                 position.index(), position.term(), ConfStates.of(view), format.data(view));
     }
 
-    /** The view of a snapshot that is to be sent now; the caller closes it. */
+    /** Removes and returns the view of the snapshot at an index. The caller closes it. */
     public ReadView removeView(long index) {
         for (Iterator<PendingView> iterator = pending.iterator(); iterator.hasNext(); ) {
             ReadView view = iterator.next().view;
@@ -55,7 +57,7 @@ public final class OutgoingSnapshots {
                 return view;
             }
         }
-        throw new IllegalStateException("no snapshot at " + index + " was taken");
+        throw new IllegalStateException("no pending snapshot at index " + index);
     }
 
     public void tick() {

@@ -6,15 +6,15 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A snapshot of another member, fed but not in place yet.
+ * A snapshot that has been received and staged, but not yet installed.
  *
- * @param message as raft is to see it
- * @param installer holds the rows; the code that ends the snapshot commits or closes it
- * @param future completes when it is in place, or when raft had no use for it
+ * @param message the SNAP message to step into Raft
+ * @param installer holds the staged records; must be either committed or closed
+ * @param future completes when the snapshot is installed or ignored
  */
 public record ReceivedSnapshot(
         Message message, SnapshotInstaller installer, CompletableFuture<Void> future) {
-    /** Raft has no use for it: this member is further already. */
+    /** Discards the snapshot because this member is already past its index. */
     public void ignore() {
         installer.close();
         future.complete(null);

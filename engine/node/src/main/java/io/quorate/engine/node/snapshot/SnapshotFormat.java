@@ -8,9 +8,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** How a whole state travels to another member. Any thread; one snapshot is read at a time. */
+/**
+ * The format in which a snapshot is transferred to a peer. Implementations are thread-safe; only
+ * one snapshot is read at a time.
+ */
 public interface SnapshotFormat {
-    /** The rows as they are, streamed at both ends: the form between members of ours. */
+    /** The format between Quorate members: raw records, streamed on both sides. */
     SnapshotFormat NATIVE =
             new SnapshotFormat() {
                 @Override
@@ -30,16 +33,16 @@ public interface SnapshotFormat {
                 }
             };
 
-    /** What travels in raft's message, as {@link Snapshot#data}. Raft waits meanwhile. */
+    /** Returns the {@link Snapshot#data} of the Raft message. Blocks the Raft loop. */
     byte[] data(ReadView view);
 
-    /** Writes what travels behind the message. */
+    /** Writes the body that follows the Raft message. */
     void write(ReadView view, OutputStream body) throws IOException;
 
     /**
-     * Reads a body to its end and feeds the install, which stays the caller's.
+     * Reads a body to its end and passes its records to the installer, which the caller still owns.
      *
-     * @throws IOException for a stream that fails, or a state that this release cannot take
+     * @throws IOException if the stream fails or this release cannot use the snapshot
      */
     void read(Snapshot snapshot, InputStream body, SnapshotInstaller installer) throws IOException;
 }

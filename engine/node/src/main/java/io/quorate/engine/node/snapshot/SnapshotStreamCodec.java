@@ -18,23 +18,23 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A whole state as a stream, the same for all storage plugins: the rows of all keyspaces in order
- * of keyspace and key, each as
+ * Streams a complete state in a format that is independent of the storage backend. Records are
+ * sorted by keyspace and key, each encoded as
  *
  * <pre>
- * byte   id of the keyspace
- * int    bytes of the key; the key
- * int    bytes of the value; the value
+ * byte   keyspace ID
+ * int    key length, followed by the key
+ * int    value length, followed by the value
  * </pre>
  *
- * and at the end the byte 0 and the number of rows as a long. The stream below vouches for the
- * bytes (see {@link io.quorate.spi.transport.Transport}).
+ * The stream ends with a zero byte and the record count as a long. It has no checksum; integrity is
+ * left to the {@link io.quorate.spi.transport.Transport}.
  */
 public final class SnapshotStreamCodec {
     private static final int END = 0;
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** No row is larger; a length beyond it is nonsense. */
+    /** Upper bound for a key or value; a larger length indicates corruption. */
     private static final int MAX_FIELD_BYTES = 1 << 30;
 
     private static final Map<Integer, Keyspace> BY_ID = byId();
@@ -47,7 +47,7 @@ public final class SnapshotStreamCodec {
         return byId;
     }
 
-    /** Writes all rows of a view. */
+    /** Writes all records of a view. */
     public static void write(ReadView view, OutputStream target) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
         long records = 0;
@@ -72,9 +72,9 @@ public final class SnapshotStreamCodec {
     }
 
     /**
-     * Feeds all rows of a stream, which is read to its end, to an install.
+     * Reads the stream to its end and passes all records to the installer.
      *
-     * @throws IOException for a stream that fails or is no such feed
+     * @throws IOException if the stream fails or is malformed
      */
     public static void read(InputStream source, SnapshotInstaller installer) throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
@@ -83,11 +83,11 @@ public final class SnapshotStreamCodec {
             Keyspace keyspace = BY_ID.get(id);
             if (keyspace == null) {
                 throw new IOException(
-                        "a snapshot with the keyspace "
+                        "snapshot contains keyspace "
                                 + id
-                                + ", which release "
+                                + ", which is unknown to release "
                                 + ServerVersion.ETCD
-                                + " does not know; upgrade this member first");
+                                + "; upgrade this member first");
             }
             byte[] key = readField(in);
             put(installer, keyspace, key, readField(in));
@@ -96,7 +96,10 @@ public final class SnapshotStreamCodec {
         long expectedRecords = in.readLong();
         if (expectedRecords != records || in.read() >= 0) {
             throw new IOException(
-                    "a snapshot of " + expectedRecords + " rows came with " + records);
+                    "snapshot record count mismatch: expected "
+                            + expectedRecords
+                            + ", received "
+                            + records);
         }
     }
 
@@ -106,18 +109,18 @@ public final class SnapshotStreamCodec {
         try {
             installer.put(keyspace, key, value);
         } catch (IllegalArgumentException e) {
-            throw new IOException("a snapshot with a row out of order: " + e.getMessage(), e);
+            throw new IOException("snapshot record is out of order: " + e.getMessage(), e);
         }
     }
 
     private static byte[] readField(DataInputStream in) throws IOException {
         int length = in.readInt();
         if (length < 0 || length > MAX_FIELD_BYTES) {
-            throw new IOException("a field of " + length + " bytes in a snapshot");
+            throw new IOException("invalid field length " + length + " in snapshot");
         }
         byte[] bytes = in.readNBytes(length);
         if (bytes.length < length) {
-            throw new IOException("a snapshot that ends inside a field");
+            throw new IOException("snapshot is truncated inside a field");
         }
         return bytes;
     }

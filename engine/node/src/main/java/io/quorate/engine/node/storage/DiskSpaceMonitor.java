@@ -18,15 +18,18 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Whether the disk takes what this member writes. While it does not, the member refuses at once
- * what adds to the store, as everybody does under the alarm NOSPACE; and it raises that alarm,
- * which is an entry of the log like any other and so may have to wait for space itself. The alarm
- * stays until an operator clears it. Any thread.
+ * Tracks whether the disk is full. While it is, the member rejects commands that add data, as all
+ * members do under the NOSPACE alarm, and proposes that alarm. The alarm is an ordinary log entry,
+ * so it may itself have to wait for space. It stays active until an operator disarms it.
+ * Thread-safe.
  */
 public final class DiskSpaceMonitor {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** A second: to find out that a disk is full can take a while, and others wait meanwhile. */
+    /**
+     * Retry interval, one second by default. A write to a full disk can be slow to fail and blocks
+     * other work meanwhile.
+     */
     public static final int RETRY_TICKS = 10;
 
     private final Alarm alarm;
@@ -39,12 +42,14 @@ public final class DiskSpaceMonitor {
     private CompletableFuture<?> attempt = CompletableFuture.completedFuture(null);
     private int ticksWhileFull;
 
-    /** What finds no space. */
+    /** The component whose write failed. */
     public enum Component {
         LOG("Raft log"),
         STATE("state"),
-        /** Of another member. It says nothing about writes, which may need much less. */
-        SNAPSHOT("snapshot of the leader");
+        /**
+         * A received snapshot. This does not block client writes, which may need much less space.
+         */
+        SNAPSHOT("snapshot from the leader");
 
         private final String description;
 
@@ -54,9 +59,11 @@ public final class DiskSpaceMonitor {
     }
 
     /**
-     * @param activeAlarms the alarms of the cluster
-     * @param proposeAlarm proposes one
-     * @param retryCommit has the state tried again
+     * Creates a monitor.
+     *
+     * @param activeAlarms supplies the active alarms of the cluster
+     * @param proposeAlarm proposes an alarm
+     * @param retryCommit retries the commit of the state
      */
     public DiskSpaceMonitor(
             long memberId,
@@ -69,7 +76,9 @@ public final class DiskSpaceMonitor {
         this.retryCommit = retryCommit;
     }
 
-    /** A write found no space; nothing of it was done, and it is tried again. */
+    /**
+     * Reports that a write failed for lack of space. The write had no effect and will be retried.
+     */
     public void onNoSpace(Component component, StorageException.NoSpaceException cause) {
         alarmPending = true;
         if (setFull(component, true)) {
@@ -77,22 +86,22 @@ public final class DiskSpaceMonitor {
                     ERROR,
                     "no space left for the "
                             + component.description
-                            + "; reads go on, writes are refused; free space on the disk of the"
+                            + "; serving reads and rejecting writes; free space on the disk of the"
                             + " data directory, then clear the alarm with etcdctl alarm disarm",
                     LogFields.of("local-member-id", memberHex(), "error", cause.getMessage()));
         }
     }
 
-    /** All that was refused is written. */
+    /** Reports that all failed writes of a component have now succeeded. */
     public void onSpaceAvailable(Component component) {
-        // It may have come from after the alarm, and its end.
+        // The snapshot may postdate both the alarm and its disarming.
         if (component == Component.SNAPSHOT && !rejectingWrites) {
             alarmPending = false;
         }
         if (setFull(component, false)) {
             LOG.log(
                     INFO,
-                    "there is space again for the " + component.description,
+                    "disk space is available again for the " + component.description,
                     LogFields.of("local-member-id", memberHex()));
         }
     }
@@ -108,12 +117,15 @@ public final class DiskSpaceMonitor {
         return changed;
     }
 
-    /** Whether the command may be proposed now: it adds nothing, or there is space. */
+    /** Returns whether a command may be proposed: it adds no data, or the disk has space. */
     public boolean admits(Command command) {
         return !rejectingWrites || QuotaCost.of(command) == 0;
     }
 
-    /** The alarms of the cluster, with that of this member also while it waits for space. */
+    /**
+     * Returns the active alarms, including this member's NOSPACE alarm if it could not be
+     * replicated yet.
+     */
     public List<Alarm> alarms() {
         List<Alarm> all = activeAlarms.get();
         if (!rejectingWrites || all.contains(alarm)) {
@@ -122,7 +134,9 @@ public final class DiskSpaceMonitor {
         return Stream.concat(Stream.of(alarm), all.stream()).toList();
     }
 
-    /** Raises the alarm that is owed, and looks for space now and then. The ticker's thread. */
+    /**
+     * Proposes a pending alarm and periodically retries the commit. Called by the ticker thread.
+     */
     public void tick() {
         if (rejectingWrites && ++ticksWhileFull % RETRY_TICKS == 0) {
             retryCommit.run();
@@ -134,7 +148,8 @@ public final class DiskSpaceMonitor {
         if (!alarmPending) {
             return;
         }
-        // A snapshot may have brought it, and then nobody here hears of the attempt's end.
+        // The alarm may have arrived in a snapshot, in which case the proposal does not complete
+        // here.
         if (activeAlarms.get().contains(alarm)) {
             alarmPending = false;
         } else if (attempt.isDone()) {

@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The newest entries of the log in the heap, from their append until they are applied, so that
- * apply and replication do not read back from disk what was just written. Contiguous; a ring that
- * grows. One thread.
+ * Caches log entries from their append until they are applied, so that apply and replication do not
+ * read recent entries back from disk. A growable ring buffer of consecutive entries. Not
+ * thread-safe.
  */
 final class EntryCache {
     private static final int INITIAL_SLOTS = 1024;
@@ -18,7 +18,7 @@ final class EntryCache {
     private long first = 1;
     private long end = 1;
 
-    /** Adds entries; those held from the first new index on are replaced. */
+    /** Appends entries, replacing cached entries from the first new index onward. */
     void append(List<Entry> entries) {
         long start = entries.getFirst().index();
         if (start < first || start > end) {
@@ -37,12 +37,12 @@ final class EntryCache {
         }
     }
 
-    /** Forgets all; the next entry is this one. */
+    /** Empties the cache and sets the index of the next entry. */
     void reset(long nextIndex) {
         clear(nextIndex);
     }
 
-    /** Forgets the entries up to this index. */
+    /** Evicts the entries up to and including the index. */
     void evictThrough(long index) {
         for (; first <= index && first < end; first++) {
             slots[slot(first)] = null;
@@ -57,7 +57,10 @@ final class EntryCache {
         return slots[slot(index)];
     }
 
-    /** Entries [low, high), at least one, up to {@code maxBytes} of payload. All are held. */
+    /**
+     * Returns the entries {@code [low, high)}, limited to {@code maxBytes} of payload but at least
+     * one. The whole range must be cached.
+     */
     List<Entry> read(long low, long high, long maxBytes) {
         List<Entry> result = new ArrayList<>((int) (high - low));
         long bytes = 0;

@@ -11,8 +11,8 @@ import io.quorate.spi.storage.StateStore;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A store that counts the views open on it (ME-20), whatever the backend: a view that nobody closes
- * keeps the backend from giving space back.
+ * Counts the open read views of any backend. A leaked view prevents the backend from reclaiming
+ * space.
  */
 public final class InstrumentedStateStore extends ForwardingStateStore {
     private final Gauge openViews;
@@ -29,7 +29,7 @@ public final class InstrumentedStateStore extends ForwardingStateStore {
         return new CountedView(view, openViews);
     }
 
-    /** One view; closing it again does nothing, as the backends have it. */
+    /** A counted view. Closing is idempotent, as in the backends. */
     private static final class CountedView implements ReadView {
         private final ReadView view;
         private final Gauge openViews;

@@ -5,50 +5,55 @@ import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The writes to the log that raft waits for, in order. Each has messages that may leave when it,
- * and all before it, are durable.
+ * Orders the log writes that Raft is waiting for. Each write carries messages that may be sent once
+ * it and all earlier writes are durable.
  *
- * <p>A full disk takes a write back together with those behind it. They stay here and are written
- * again, in the same order, until the disk takes them; what comes meanwhile waits behind them. So
- * raft sees a log that is slow, and nothing that depends on a write leaves before it is durable.
+ * <p>When the disk is full, the log rolls back the failed write and all later ones. They stay
+ * queued and are retried in the same order until they succeed; new writes wait behind them. Raft
+ * therefore only sees a slow log, and no message is sent before the write that it depends on is
+ * durable.
  *
  * <pre>
- *             a write is refused                all are written again, and durable
- *   taking ----------------------> refusing -------------------------------------> taking
- *                                  |      ^
- *                                  +------+  every {@link DiskSpaceMonitor#RETRY_TICKS}
+ *            a write fails                 all writes are retried and durable
+ *   normal ----------------> disk full -----------------------------------------> normal
+ *                             |     ^
+ *                             +-----+  retry every {@link DiskSpaceMonitor#RETRY_TICKS}
  * </pre>
  *
- * <p>The log may have taken writes back before anybody here has heard of it, and goes on from what
- * is left. Behind a write that appends, the next one then leaves a gap, which the log refuses. But
- * what a new leader replaces is there again, and would pass for the entries that the next write
- * belongs behind. So a write that replaces entries is under way alone.
+ * <p>The log may roll back before this class learns of the failure. After a rolled-back append, the
+ * next write leaves a gap, which the log rejects. After a rolled-back truncation, however, the old
+ * entries reappear and the next write would be appended to them. A write that truncates the log is
+ * therefore never in flight together with another write.
  *
- * <p>Raft thread only.
+ * <p>Confined to the Raft thread.
  */
 public final class LogWriteQueue {
     private final RaftLogStorage storage;
     private final DiskSpaceMonitor disk;
     private final Runnable onCompletion;
-    // Given to the log, oldest first, and those that are to follow them.
+    // Writes submitted to the log, oldest first, and writes not yet submitted.
     private final Deque<Write> inFlight = new ArrayDeque<>();
     private final Deque<Write> waiting = new ArrayDeque<>();
     private int writesWithEntries;
     private long lastIndex;
-    // From a refusal until the disk has taken all that it refused, or that waited behind it.
+    // Set from a failed write until all failed and waiting writes are durable.
     private boolean diskFull;
-    // Above 0 the disk is left alone.
+    // No write is submitted while this is positive.
     private int ticksToRetry;
 
     /**
-     * @param onCompletion told, by any thread, that {@link #pollCompleted} may have more than
-     *     before
+     * Creates an empty queue.
+     *
+     * @param onCompletion called on any thread when a write completes, so that {@link
+     *     #pollCompleted} should be called
      */
     public LogWriteQueue(RaftLogStorage storage, DiskSpaceMonitor disk, Runnable onCompletion) {
         this.storage = storage;
@@ -56,23 +61,23 @@ public final class LogWriteQueue {
         this.onCompletion = onCompletion;
     }
 
-    /** Writes what a message of raft's to its storage carries, as one unit. */
+    /** Queues the content of a STORAGE_APPEND message as one atomic batch. */
     public void add(Message message) {
         add(message.entries(), hardState(message), message.responses());
     }
 
-    /** The hard state that a message of raft's to its storage carries, null for none. */
+    /** Returns the hard state in a STORAGE_APPEND message, or null if it has none. */
     public static HardState hardState(Message message) {
         boolean present = message.term() != 0 || message.vote() != 0 || message.commit() != 0;
         return present ? new HardState(message.term(), message.vote(), message.commit()) : null;
     }
 
     /**
-     * Writes entries, or none, and a hard state, or null, as one unit.
+     * Queues entries and a hard state as one atomic batch. Either may be absent.
      *
-     * @param responses what may leave when it is durable
+     * @param responses the messages to release when the batch is durable
      */
-    public void add(List<Entry> entries, HardState hardState, List<Message> responses) {
+    public void add(List<Entry> entries, @Nullable HardState hardState, List<Message> responses) {
         if (hardState != null) {
             storage.setHardState(hardState);
         }
@@ -84,8 +89,8 @@ public final class LogWriteQueue {
     }
 
     /**
-     * Writes the term and the vote that come with a snapshot. Its commit index is not for the log
-     * as it is: that ends before it, or holds entries there that never were committed.
+     * Queues the term and vote that accompany a snapshot. The commit index is omitted, because the
+     * current log either ends before it or has entries there that were never committed.
      */
     public void addBeforeSnapshot(HardState hardState) {
         storage.setHardState(hardState);
@@ -122,8 +127,8 @@ public final class LogWriteQueue {
         try {
             write.durable = storage.append(write.entries, first ? write.commit : 0);
         } catch (StorageException.NoSpaceException | IllegalArgumentException e) {
-            // The log may have taken back what came before, and nobody has looked yet: then this
-            // one leaves a gap. Whether it was that shows when its turn comes.
+            // The log may have rolled back an earlier write without our noticing, so that this one
+            // leaves a gap. The cause is examined when this write reaches the head of the queue.
             write.durable = CompletableFuture.failedFuture(e);
         }
         if (!write.durable.isDone()) {
@@ -131,7 +136,9 @@ public final class LogWriteQueue {
         }
     }
 
-    /** The messages of the oldest write, which is durable and forgotten now; null for none. */
+    /**
+     * Removes the oldest write if it is durable and returns its messages; otherwise returns null.
+     */
     public List<Message> pollCompleted() {
         Write first = inFlight.peek();
         if (first == null || !first.durable.isDone()) {
@@ -154,7 +161,7 @@ public final class LogWriteQueue {
         return first.responses;
     }
 
-    /** Those behind were taken back too, or must be written behind this one. */
+    /** Requeues all writes in flight: they were rolled back too, or must follow the failed one. */
     private void onNoSpace(StorageException.NoSpaceException cause) {
         inFlight.reversed().forEach(waiting::addFirst);
         inFlight.clear();
@@ -175,17 +182,17 @@ public final class LogWriteQueue {
         return inFlight.isEmpty() && waiting.isEmpty();
     }
 
-    /** Whether entries are on their way to the disk. */
+    /** Returns whether any queued write contains entries. */
     public boolean hasPendingEntries() {
         return writesWithEntries > 0;
     }
 
-    /** Index of the last entry that was to be written, 0 before the first. */
+    /** Returns the index of the last queued entry, or 0 if there has been none. */
     public long lastIndex() {
         return lastIndex;
     }
 
-    /** Whether the disk is full, as far as is known. */
+    /** Returns whether the disk is known to be full. */
     public boolean isDiskFull() {
         return diskFull;
     }
@@ -193,9 +200,10 @@ public final class LogWriteQueue {
     private static final class Write {
         private final List<Entry> entries;
         private final List<Message> responses;
-        // As raft had it then; it may speak of these entries and of all before.
+        // Raft's commit index when the write was queued. It may cover these entries and all earlier
+        // ones.
         private final long commit;
-        // Both as of the last time that the log was given it.
+        // Both fields describe the most recent submission.
         private boolean truncates;
         private CompletableFuture<Void> durable;
 

@@ -17,18 +17,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
 /**
- * Raft's view of a {@link RaftLog}, and the one place that writes to it. All calls come from the
- * raft thread.
+ * Adapts a {@link RaftLog} to Raft's {@link LogStorage}, and is the only writer of that log.
+ * Confined to the Raft thread.
  *
- * <p>A unit that carries nothing but a higher commit index is not written: the commit index is
- * volatile in Raft (figure 2) and is found again after a restart, while a unit of its own would
- * cost an fsync per group of proposals. It travels with the next unit and with {@link #saveCommit}.
+ * <p>A batch that would only advance the commit index is not written. The commit index is volatile
+ * state (Raft paper, figure 2) and is recovered after a restart, whereas writing it would cost an
+ * extra fsync per group of proposals. It is written with the next batch, or by {@link #saveCommit}.
  */
 public final class RaftLogStorage implements LogStorage {
     private static final EntryType[] TYPES = EntryType.values();
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    /** What an entry has beside its data: index, term and type. */
+    /** Size of an entry's index, term and type. */
     private static final int ENTRY_OVERHEAD_BYTES = Long.BYTES + Long.BYTES + Byte.BYTES;
 
     private static final int HARD_STATE_BYTES = 3 * Long.BYTES;
@@ -40,17 +40,19 @@ public final class RaftLogStorage implements LogStorage {
     private final ConfState conf;
     private final OutgoingSnapshots snapshots;
     private final EntryCache cache = new EntryCache();
-    // Null when nobody knows, after units were taken back.
+    // The hard state last written, or null if it is unknown after a rollback.
     private io.quorate.spi.storage.HardState written;
     private HardState latest;
     private long applied;
 
     /**
-     * @param bytesWritten counts what is handed to the log, whatever that adds to it (ME-19)
-     * @param appliedIndex what the state has applied: committed for sure, even if the log does not
-     *     say so
-     * @param conf membership as of that index
-     * @param snapshots where raft gets snapshots from
+     * Creates the adapter.
+     *
+     * @param bytesWritten counts the bytes passed to the log, excluding the backend's own overhead
+     * @param appliedIndex the applied index of the state, which is committed even if the log does
+     *     not say so
+     * @param conf the configuration at that index
+     * @param snapshots creates the snapshots that Raft requests
      */
     public RaftLogStorage(
             RaftLog log,
@@ -91,25 +93,26 @@ public final class RaftLogStorage implements LogStorage {
         return commit;
     }
 
-    /** What is to be remembered from the next unit on. */
+    /** Sets the hard state to write with the next batch. */
     void setHardState(HardState hardState) {
         latest = hardState;
     }
 
-    /** The commit index as of now. */
+    /** Returns the latest commit index. */
     long commit() {
         return latest.commit();
     }
 
     /**
-     * Appends entries, or none, as one unit, with the hard state if that has changed.
+     * Appends entries, and the hard state if it has changed, as one atomic batch.
      *
-     * @param commitOrZero what the hard state may say of the log as it is with this unit; 0 while
-     *     units before it are on their way. For a full disk may take those back and keep this one,
-     *     and the log must never call entries committed that stand in the place of others. Then it
-     *     says as much as the state has applied
-     * @return completes when this unit is durable, at once when nothing had to be written; units
-     *     before it may still be on their way, so the caller answers raft in the order of its calls
+     * @param commitOrZero the commit index that is valid for the log including this batch, or 0
+     *     while earlier batches are in flight. A full disk may roll those back and keep this one,
+     *     and the log must never mark entries as committed that should have been overwritten. With
+     *     0, the applied index is written
+     * @return a future that completes when this batch is durable, or immediately if there is
+     *     nothing to write. Earlier batches may still be in flight, so the caller must respond to
+     *     Raft in call order
      * @throws StorageException as {@link RaftLog#append} does
      */
     CompletableFuture<Void> append(List<Entry> entries, long commitOrZero) {
@@ -127,15 +130,15 @@ public final class RaftLogStorage implements LogStorage {
         return Math.min(latest.commit(), applied);
     }
 
-    /** Units were taken back, so the next one says everything anew. */
+    /** Records that batches were rolled back, so the next one rewrites the hard state. */
     void onRollback() {
         written = null;
     }
 
     /**
-     * Writes the commit index if it has not travelled with a unit yet; not on a full disk, for it
-     * is found again without. Nor with a term or a vote that is on its way in a unit of its own:
-     * somebody waits for that one, and answers when it is durable.
+     * Writes the commit index unless a batch has already included it. Does nothing on a full disk,
+     * because the commit index can be recovered. Also does nothing while a new term or vote is
+     * queued: that write has messages waiting for it to become durable.
      */
     public void saveCommit() {
         if (termOrVoteChanged() || applied() <= written.commit()) {
@@ -170,13 +173,13 @@ public final class RaftLogStorage implements LogStorage {
         return durable;
     }
 
-    /** The entries up to this index were applied; they are read from disk from now on. */
+    /** Evicts the entries up to the applied index from the cache. */
     public void applied(long index) {
         applied = index;
         cache.evictThrough(index);
     }
 
-    /** See {@link RaftLog#compact}. */
+    /** Compacts the log; see {@link RaftLog#compact}. */
     public void compact(long index) {
         log.compact(index);
     }
@@ -239,9 +242,9 @@ public final class RaftLogStorage implements LogStorage {
     }
 
     /**
-     * Begins the log anew behind a snapshot that is in place; see {@link RaftLog#reset}.
+     * Resets the log to continue from an installed snapshot; see {@link RaftLog#reset}.
      *
-     * @throws StorageException.NoSpaceException with the log as it was
+     * @throws StorageException.NoSpaceException if the disk is full; the log is then unchanged
      */
     public void reset(long index, long term) {
         log.reset(index, term);

@@ -31,7 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 
-/** Replay with {@code -Dcodec.seed=…}. */
+/** Reproduce a failure with {@code -Dcodec.seed=N}. */
 class CommandCodecTest {
     private final long seed = Long.getLong("codec.seed", new Random().nextLong());
     private final Random random = new Random(seed);
@@ -252,7 +252,7 @@ class CommandCodecTest {
         return values[random.nextInt(values.length)];
     }
 
-    /** Equality of records that looks into arrays. */
+    /** Compares records by value, including their arrays. */
     private static boolean deepEquals(Object a, Object b) throws ReflectiveOperationException {
         if (a instanceof byte[] x && b instanceof byte[] y) {
             return Arrays.equals(x, y);

@@ -35,20 +35,20 @@ final class RaftMessageCodecTest {
             assertEquals(message.from(), decoded.from());
             assertEquals(message.reject(), decoded.reject());
             assertEquals(message.rejectHint(), decoded.rejectHint());
-            // Equal messages have equal bytes, whatever their arrays are.
+            // Compare the encodings, because records compare arrays by identity.
             assertArrayEquals(bytes, RaftMessageCodec.encode(decoded));
         }
     }
 
     @Test
     void rejectsMalformedMessages() {
-        assertRejected("", "without a type");
-        assertRejected("0803 10", "cut off");
-        assertRejected("0803 3a06 1005", "cut off");
-        assertRejected("0803 00", "makes no sense");
-        assertRejected("0863", "a message of the unknown type 99");
-        assertRejected("0803 3a02 0803", "an entry of the unknown type 3");
-        assertRejected("0803 3a02 2801", "an entry with the unknown field 5");
+        assertRejected("", "has no type");
+        assertRejected("0803 10", "truncated or malformed");
+        assertRejected("0803 3a06 1005", "truncated or malformed");
+        assertRejected("0803 00", "truncated or malformed");
+        assertRejected("0863", "unknown message type 99");
+        assertRejected("0803 3a02 0803", "unknown entry type 3");
+        assertRejected("0803 3a02 2801", "unknown entry field 5");
     }
 
     @Test

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A compaction whose pauses end when the test says so. */
+/** Tests compaction with pauses that the test ends explicitly. */
 class CompactionPauseTest {
     private static final Duration PAUSE = Duration.ofMillis(10);
     private static final int BATCH_LIMIT = 10;
@@ -57,7 +57,7 @@ class CompactionPauseTest {
             }
             steps++;
             await(member.put("other", "v"));
-            assertFalse(compaction.isDone(), "it went on before the end of its pause");
+            assertFalse(compaction.isDone(), "compaction continued before its pause ended");
             assertNull(pauses.peek());
             assertTrue(pause.nanos >= PAUSE.toNanos(), pause.toString());
             pause.resume.run();

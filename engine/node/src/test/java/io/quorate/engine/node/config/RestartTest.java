@@ -31,9 +31,9 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Lives of one member, one after another, over what a crash leaves. */
+/** Restarts a single member from the data that survives a crash. */
 class RestartTest {
-    /** Keeps nothing that was not durable: the crash that loses most. */
+    /** Makes a simulated crash lose everything that is not durable. */
     private static final Random DURABLE_ONLY =
             new Random() {
                 private static final long serialVersionUID = 1;
@@ -60,7 +60,7 @@ class RestartTest {
             assertEquals("v19", text(second.get("k1").value()));
             assertEquals(7, second.get("k1").version());
             assertEquals(21, second.node.state().revision());
-            assertEquals(3, second.node.term(), "each life begins with an election");
+            assertEquals(3, second.node.term(), "each start begins with an election");
         }
     }
 
@@ -77,7 +77,9 @@ class RestartTest {
         assertEquals(applied, survivor.applied().index());
         try (var second = new TestMember(log.crash(DURABLE_ONLY), survivor)) {
             assertEquals(
-                    "v", text(second.getLocally("k").value()), "it is there before any replay");
+                    "v",
+                    text(second.getLocally("k").value()),
+                    "the key must be readable before any replay");
             second.ready();
         }
     }
@@ -118,8 +120,10 @@ class RestartTest {
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () -> new TestMember(survivor, empty));
-        assertTrue(rejected.getMessage().contains("restore log and state from one backup"));
-        assertTrue(survivor.isClosed() && empty.isClosed(), "a start that fails closes both");
+        assertTrue(rejected.getMessage().contains("restore log and state from the same backup"));
+        assertTrue(
+                survivor.isClosed() && empty.isClosed(),
+                "a failed start must close the log and the store");
     }
 
     @Test
@@ -132,7 +136,7 @@ class RestartTest {
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () -> new TestMember(new SimulatedLog(), store.crash(DURABLE_ONLY)));
-        assertTrue(rejected.getMessage().contains("the Raft log is new"), rejected.getMessage());
+        assertTrue(rejected.getMessage().contains("the Raft log is empty"), rejected.getMessage());
     }
 
     @Test
@@ -151,7 +155,7 @@ class RestartTest {
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () -> new TestMember(other.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)));
-        assertTrue(rejected.getMessage().contains("is no member"), rejected.getMessage());
+        assertTrue(rejected.getMessage().contains("is not a member"), rejected.getMessage());
     }
 
     @Test
@@ -161,7 +165,7 @@ class RestartTest {
         try (var first = new TestMember(log, store).ready()) {
             await(first.put("k", "v"));
         }
-        // As after the install of a snapshot at index 100, before the reset of the log (I5).
+        // Simulates a crash after a snapshot at index 100 was installed, before the log was reset.
         var installed = store.crash(DURABLE_ONLY);
         installed.commit(new WriteBatch(), new LogPosition(100, 5), Durability.SYNC);
         var staleLog = log.crash(DURABLE_ONLY);
@@ -180,7 +184,7 @@ class RestartTest {
         try (var first = new TestMember(log, store).ready()) {
             await(first.put("k", "v"));
         }
-        // Entries of a leader of term 7 that nobody else got, where the snapshot of term 8 ends.
+        // Uncommitted entries of term 7 cover the index at which a snapshot of term 8 ends.
         var staleLog = log.crash(DURABLE_ONLY);
         long snapshotIndex = staleLog.lastIndex() + 2;
         await(
@@ -272,7 +276,7 @@ class RestartTest {
         try (var first = new TestMember(log, store).ready()) {
             await(first.put("k", "v"));
         }
-        // Field 2000 of InternalRaftRequest, a message of no bytes.
+        // Field 2000 of InternalRaftRequest, as an empty message.
         byte[] unknown = {(byte) 0x82, 0x7d, 0};
         long next = log.lastIndex() + 1;
         var later = log.crash(DURABLE_ONLY);
@@ -340,8 +344,8 @@ class RestartTest {
     }
 
     /**
-     * Kills and restarts at random while several clients write. No acknowledged write is lost, none
-     * is applied twice. Replay with {@code -Dcrash.seed=…}; more with {@code -Dcrash.lives=…}.
+     * Crashes and restarts the member at random while several clients write. Reproduce a failure
+     * with {@code -Dcrash.seed=N}; set the number of restarts with {@code -Dcrash.lives=N}.
      */
     @Test
     void noAcknowledgedWriteIsLostAndNoneAppliedTwice() throws Exception {
@@ -366,7 +370,7 @@ class RestartTest {
             while (acknowledged.size() < target) {
                 Thread.onSpinWait();
             }
-            // What was acknowledged before the crash must survive it.
+            // Writes acknowledged before the crash must survive it.
             Map<String, Long> mustSurvive = new HashMap<>(acknowledged);
             var survivors = store.crash(log, random);
             member.close();
@@ -381,7 +385,8 @@ class RestartTest {
                     mustSurvive,
                     seed);
         }
-        assertTrue(acknowledged.size() > 100, "seed " + seed + ": hardly anything was written");
+        assertTrue(
+                acknowledged.size() > 100, "seed " + seed + ": too few writes were acknowledged");
     }
 
     private static void write(TestMember member, String prefix, Map<String, Long> acknowledged) {
@@ -391,7 +396,7 @@ class RestartTest {
                 acknowledged.put(prefix + i, result.revision());
             }
         } catch (EtcdException stopped) {
-            // The member ended.
+            // The member has stopped.
         }
     }
 

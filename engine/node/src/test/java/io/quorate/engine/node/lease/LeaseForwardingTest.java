@@ -40,7 +40,7 @@ import java.util.stream.LongStream;
 /** A follower's lease requests to scripted leaders, over real sockets. */
 @Timeout(60)
 class LeaseForwardingTest {
-    /** Longer than a test, so that none passes by way of a timeout. */
+    /** Longer than the test, so that no test passes because of a timeout. */
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private final PeerHttpClient renewals = new PeerHttpClient(TIMEOUT, Optional.empty());

@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Lessors of two members and what may go wrong between them. Raft is a list of commands that both
- * apply, and a rule: only the leader of the newest term appends.
+ * Tests the lessors of two members. Raft is replaced by a fake in which both members apply each
+ * command, and only the leader of the latest term can append.
  */
 class LessorTest {
     private static final Lessor.Timing TIMING =
@@ -42,7 +42,7 @@ class LessorTest {
                     Duration.ofSeconds(7).toNanos(),
                     0);
 
-    /** Just before a monotonic clock wraps around, which it may do at any time. */
+    /** Starts just before the monotonic clock wraps around. */
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1);
 
     private final Member a = new Member();
@@ -66,12 +66,12 @@ class LessorTest {
         elect(b);
         advanceClock(Duration.ofSeconds(2));
         assertEquals(10, await(b.lessor.renew(7)));
-        // It comes back and finds the lease over by two seconds; nobody has told it anything.
+        // The old leader resumes and finds the lease expired. It does not know that it was deposed.
         a.lessor.tick();
         assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), a.rejected());
         assertTrue(b.state.lease(7).isPresent());
         assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(b.lessor.timeToLive(7)));
-        // Asked itself, it first asks a quorum, which it does not get.
+        // Before a renewal it asks for a quorum, which it does not get.
         advanceClock(Duration.ofSeconds(1));
         CompletableFuture<Long> renewal = a.lessor.renew(7);
         assertFalse(renewal.isDone());
@@ -111,7 +111,7 @@ class LessorTest {
         assertEquals(EtcdError.TIMEOUT, errorOf(late));
     }
 
-    /** It may be granted already, by an entry that is committed and not applied here yet. */
+    /** The grant may be committed but not yet applied. */
     @Test
     @Tag("SE-77")
     void renewalOfUnknownLeaseWaitsForReadBarrier() {
@@ -121,7 +121,7 @@ class LessorTest {
         CompletableFuture<Long> unknown = a.lessor.renew(8);
         assertFalse(early.isDone());
         grant(7, 10);
-        assertEquals(10, await(a.lessor.renew(7)), "a lease that is there needs no agreement");
+        assertEquals(10, await(a.lessor.renew(7)), "renewing a known lease needs no read barrier");
         assertFalse(early.isDone());
         a.quorum.complete(null);
         assertEquals(10, await(early));
@@ -152,7 +152,7 @@ class LessorTest {
         advanceClock(Duration.ofSeconds(10));
         a.lessor.tick();
         a.rejected();
-        // It answers when the lessor has put the failure down.
+        // The renewal completes only after the revocation has been retried.
         advanceClock(Duration.ofSeconds(1));
         CompletableFuture<Long> renewal = a.lessor.renew(7);
         assertFalse(renewal.isDone());

@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Each tick is the test's. The numbers are what etcd's loops give for the same ticks. */
+/**
+ * Drives the compactors with manual ticks. The expected revisions are those of etcd's compactors
+ * for the same ticks.
+ */
 class AutoCompactorTest {
     private final List<String> compactions = new ArrayList<>();
     private long revision = 1;
@@ -122,7 +125,7 @@ class AutoCompactorTest {
         ticks(compactor, 4);
         assertEquals(List.of("3:51", "4:151"), compactions);
         compactor.tick();
-        assertEquals(2, compactions.size(), "nothing was written since");
+        assertEquals(2, compactions.size(), "the revision has not changed");
     }
 
     @Test

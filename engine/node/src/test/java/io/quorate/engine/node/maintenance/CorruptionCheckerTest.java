@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Member 1 compares itself with others that say what the test tells them to. */
+/** Member 1 compares its hashes with those of scripted peers. */
 class CorruptionCheckerTest {
     private static final KvHash HASH = new KvHash(7, 3, 10, 10);
 
@@ -132,7 +132,8 @@ class CorruptionCheckerTest {
         checker.compactionCheck();
         assertEquals(List.of(10L, 8L), requestedRevisions);
         checker.compactionCheck();
-        assertEquals(List.of(10L, 8L, 10L), requestedRevisions, "8 is known to be good");
+        assertEquals(
+                List.of(10L, 8L, 10L), requestedRevisions, "revision 8 has already been checked");
         assertEquals(List.of(), alarms);
     }
 
@@ -168,7 +169,7 @@ class CorruptionCheckerTest {
         assertEquals(List.of(), alarms);
     }
 
-    /** The keys of the v2 API count in each of the three checks. */
+    /** All three checks include the v2 store. */
     @Test
     @Tag("SE-65")
     @Tag("SE-66")

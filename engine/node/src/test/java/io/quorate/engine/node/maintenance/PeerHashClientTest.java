@@ -12,7 +12,7 @@ import java.io.IOException;
 
 @Tag("PE-03")
 final class PeerHashClientTest {
-    /** Ids are unsigned, and so larger than what a long holds. */
+    /** The unsigned cluster ID does not fit in a signed long. */
     @Test
     void parsesHashAndIgnoresUnknownFields() throws IOException {
         String response =

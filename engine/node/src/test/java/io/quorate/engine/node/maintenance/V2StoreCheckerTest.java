@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Member 1 compares its tree with those of members 2 and 3. */
+/** Member 1 compares its v2 store with those of members 2 and 3. */
 class V2StoreCheckerTest {
     private final V2Store local = new V2Store();
     private final Map<Long, V2Store> peers =

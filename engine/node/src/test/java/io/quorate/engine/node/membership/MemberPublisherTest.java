@@ -29,13 +29,13 @@ final class MemberPublisherTest {
                     },
                     () -> false);
 
-    /** A member with much to apply refused itself, asked again at once, and never got to apply. */
+    /** Regression test: retrying immediately after TOO_MANY_REQUESTS starved the apply loop. */
     @Test
     void rejectedProposalIsRetriedAtNextTick() {
         publisher.versionKnown().complete(null);
         publisher.publish();
         publisher.tick();
-        assertEquals(1, proposals.size(), "one is under way");
+        assertEquals(1, proposals.size(), "one proposal is in flight");
         proposals.getLast().completeExceptionally(EtcdError.TOO_MANY_REQUESTS.exception());
         assertEquals(1, proposals.size());
         assertFalse(publisher.ready().isDone());

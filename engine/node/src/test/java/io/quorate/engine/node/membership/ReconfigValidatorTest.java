@@ -34,7 +34,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** The checks of etcd before a membership change, each at its border; member 1 is asked. */
+/** Tests the boundary conditions of etcd's reconfiguration checks, as evaluated by member 1. */
 final class ReconfigValidatorTest {
     private static final long NOW = Duration.ofHours(1).toNanos();
     private static final long LONG_AGO = NOW - Duration.ofSeconds(5).toNanos();
@@ -71,13 +71,13 @@ final class ReconfigValidatorTest {
         started(2);
         unstarted(3);
         connect(LONG_AGO, 2, 3);
-        // Two of four are none.
+        // Two of four are not a quorum.
         assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), add(false));
         started(3);
         assertEquals(Optional.empty(), add(false));
         unstarted(4);
         connect(LONG_AGO, 4);
-        // Three of five are one.
+        // Three of five are a quorum.
         assertEquals(Optional.empty(), add(false));
     }
 
@@ -87,7 +87,7 @@ final class ReconfigValidatorTest {
     void addRequiresQuorumConnectedForFiveSeconds() {
         for (long id = 1; id <= 3; id++) started(id);
         connect(LONG_AGO, 2);
-        // Two of four are none, however well they are.
+        // Two healthy members of four are not a quorum.
         assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), add(false));
         connect(JUST_NOW, 3);
         assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), add(false));
@@ -95,7 +95,7 @@ final class ReconfigValidatorTest {
         connect(LONG_AGO, 3);
         assertEquals(Optional.empty(), add(false));
         started(4);
-        // Three of five are enough although the fourth is away (T16).
+        // Three of five are enough, although member 4 is disconnected.
         assertEquals(Optional.empty(), add(false));
     }
 
@@ -106,7 +106,7 @@ final class ReconfigValidatorTest {
         assertEquals(Optional.empty(), add(true));
         apply(new Command.MemberAdd(member(2, true)));
         assertEquals(Optional.of(EtcdError.TOO_MANY_LEARNERS), add(true));
-        assertEquals(Optional.empty(), add(false), "a voter may come");
+        assertEquals(Optional.empty(), add(false), "the limit does not apply to voters");
     }
 
     @Test
@@ -132,7 +132,7 @@ final class ReconfigValidatorTest {
         started(2);
         unstarted(3);
         connect(LONG_AGO, 2);
-        // One of two is none, and the one that never started may go.
+        // One of two is not a quorum. The unstarted member may be removed.
         assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), remove(2));
         assertEquals(Optional.empty(), remove(3));
     }
@@ -142,12 +142,15 @@ final class ReconfigValidatorTest {
     void removeIsRejectedIfItBreaksActiveQuorum() {
         for (long id = 1; id <= 3; id++) started(id);
         connect(LONG_AGO, 2);
-        // Two are there, and one would be left of the two that are needed.
+        // Two members are connected; removing one would leave one of the two required.
         assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), remove(2));
         assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), remove(1), "itself");
-        assertEquals(Optional.empty(), remove(3), "it is away anyhow");
+        assertEquals(Optional.empty(), remove(3), "a disconnected member may be removed");
         connect(JUST_NOW, 3);
-        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), remove(3), "it has come just now");
+        assertEquals(
+                Optional.of(EtcdError.UNHEALTHY_CLUSTER),
+                remove(3),
+                "a member that has just connected is not healthy yet");
         connect(LONG_AGO, 3);
         assertEquals(Optional.empty(), remove(2));
         assertEquals(Optional.empty(), remove(1));
@@ -178,7 +181,7 @@ final class ReconfigValidatorTest {
         progress(4, 89);
         assertEquals(Optional.of(EtcdError.LEARNER_NOT_READY), promote(4));
         progress(4, 90);
-        // Itself and the learner are two of four.
+        // This member and the learner are only two of four.
         assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), promote(4));
         started(2);
         assertEquals(Optional.empty(), promote(4));
@@ -203,7 +206,7 @@ final class ReconfigValidatorTest {
         assertEquals(Optional.empty(), validate(lenient, new Command.MemberPromote(4)));
     }
 
-    // ---- the member that is asked
+    // ---- helpers
 
     private Optional<EtcdError> add(boolean learner) {
         return validate(validator(true), new Command.MemberAdd(member(99, learner)));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Member 1 leads member 2. */
+/** Member 1 is the leader and member 2 its follower. */
 final class AppendStatisticsTest {
     private long millis = 7_000;
     private final AppendStatistics statistics =

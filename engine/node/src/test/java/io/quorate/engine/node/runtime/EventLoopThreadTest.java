@@ -67,7 +67,7 @@ class EventLoopThreadTest {
         int writers = 4;
         int tasksPerWriter = 30_000;
         AtomicInteger inside = new AtomicInteger();
-        int[] done = new int[1]; // by the loop alone
+        int[] done = new int[1]; // accessed only by the loop
         CountDownLatch all = new CountDownLatch(writers * tasksPerWriter);
         List<Thread> threads = new ArrayList<>();
         for (int writer = 0; writer < writers; writer++) {
@@ -120,16 +120,16 @@ class EventLoopThreadTest {
         loop.awaitFirstIteration(worker);
     }
 
-    /** Where the loop does a task that comes now. */
+    /** Submits a task that must run inline, and returns the thread that ran it. */
     private Thread runTaskAndGetThread() {
         BlockingQueue<Thread> executingThreads = new LinkedBlockingQueue<>();
         loop.mailbox.post(() -> executingThreads.add(Thread.currentThread()));
         Thread thread = executingThreads.poll();
-        assertFalse(thread == null, "not done on return");
+        assertFalse(thread == null, "the task did not run inline");
         return thread;
     }
 
-    /** Runs what is posted. */
+    /** A loop that runs the posted tasks. */
     private static final class TaskLoop implements EventLoop {
         private final Mailbox<Runnable> mailbox = new Mailbox<>();
         private final Deque<Runnable> tasks = new ArrayDeque<>();

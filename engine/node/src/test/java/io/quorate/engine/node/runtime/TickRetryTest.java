@@ -19,15 +19,15 @@ final class TickRetryTest {
     @Test
     void retriesOncePerTickUntilSuccess() {
         retry.tick();
-        assertEquals(0, attempts, "nobody asked");
+        assertEquals(0, attempts, "no attempt was scheduled");
         fails = true;
         retry.schedule();
         retry.schedule();
-        assertEquals(0, attempts, "not at once");
+        assertEquals(0, attempts, "the attempt must wait for the tick");
         retry.tick();
-        assertEquals(1, attempts, "one for two that asked");
+        assertEquals(1, attempts, "two requests cause one attempt");
         retry.tick();
-        assertEquals(2, attempts, "an attempt that fails asks for the next");
+        assertEquals(2, attempts, "a failed attempt schedules the next");
         fails = false;
         retry.tick();
         retry.tick();

@@ -25,7 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** A state as a stream, and streams that are none. */
+/** Tests valid and malformed snapshot streams. */
 final class SnapshotStreamCodecTest {
     private static final LogPosition POSITION = new LogPosition(7, 2);
 
@@ -67,7 +67,8 @@ final class SnapshotStreamCodecTest {
         int recordLength = 1 + Integer.BYTES + key(1).length + Integer.BYTES + valueLength(stream);
         IOException rejection =
                 assertRejected(Arrays.copyOfRange(stream, recordLength, stream.length));
-        assertTrue(rejection.getMessage().contains("came with"), rejection.getMessage());
+        assertTrue(
+                rejection.getMessage().contains("record count mismatch"), rejection.getMessage());
     }
 
     private static int valueLength(byte[] stream) {
@@ -109,7 +110,7 @@ final class SnapshotStreamCodecTest {
         }
     }
 
-    /** Of a state with two rows in each keyspace. */
+    /** Returns the stream of a state with two records in each keyspace. */
     private static byte[] sampleStream() throws IOException {
         try (StateStore store = store()) {
             WriteBatch batch = new WriteBatch();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
-/** When the alarm of a full disk is raised, and when not again. */
+/** Tests when the NOSPACE alarm is proposed after a failed write. */
 @Tag("T22")
 class DiskSpaceMonitorTest {
     private static final StorageException.NoSpaceException FULL =
@@ -36,7 +36,7 @@ class DiskSpaceMonitorTest {
         disk.onNoSpace(DiskSpaceMonitor.Component.LOG, FULL);
         disk.tick();
         disk.tick();
-        assertEquals(1, attempts.size(), "one at a time");
+        assertEquals(1, attempts.size(), "only one proposal may be in flight");
         attempts.getFirst().completeExceptionally(new TimeoutException());
         disk.tick();
         attempts.getLast().complete(null);

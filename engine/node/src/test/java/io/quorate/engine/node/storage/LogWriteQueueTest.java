@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
-/** In which order the log gets what raft wants written, when a full disk takes some of it back. */
+/** Tests the order of log writes when a full disk rolls some of them back. */
 @Tag("T22")
 class LogWriteQueueTest {
     private final SimulatedLog log = new SimulatedLog();
@@ -64,11 +64,11 @@ class LogWriteQueueTest {
         add(10, 20, 5);
         until(() -> log.lastIndex() == 9);
         log.freeSpace();
-        // There is space again, and nobody has looked yet.
+        // Space is available again, but the queue has not seen the failure yet.
         add(8, 9, 6);
         awaitWrites(1);
         until(() -> writes.pollCompleted() == null && writes.isDiskFull());
-        assertEquals(5, log.term(9), "it comes behind what was refused");
+        assertEquals(5, log.term(9), "the truncation must wait for the failed write");
 
         retry();
         awaitWrites(2);
@@ -86,7 +86,10 @@ class LogWriteQueueTest {
         log.stall();
         add(9, 9, 6);
         add(10, 11, 6);
-        assertEquals(9, log.lastIndex(), "taken back, the first would leave 9 of term 5 before 10");
+        assertEquals(
+                9,
+                log.lastIndex(),
+                "a rollback of the first write would leave entry 9 of term 5 before entry 10");
         log.release();
         awaitWrites(1);
         assertEquals(11, log.lastIndex());

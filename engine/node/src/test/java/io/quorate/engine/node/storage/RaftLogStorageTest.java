@@ -26,7 +26,7 @@ class RaftLogStorageTest {
     private static final OutgoingSnapshots NO_SNAPSHOTS =
             new OutgoingSnapshots(
                     () -> {
-                        throw new AssertionError("nobody asked for a snapshot");
+                        throw new AssertionError("unexpected snapshot request");
                     },
                     SnapshotFormat.NATIVE);
 
@@ -41,17 +41,21 @@ class RaftLogStorageTest {
         assertEquals(0, log.hardState().commit());
         storage.applied(3);
         storage.append(entries(4, 4, 1), storage.commit());
-        assertEquals(3, log.hardState().commit(), "it travelled with the next unit");
+        assertEquals(
+                3, log.hardState().commit(), "the commit index is written with the next batch");
         append(List.of(), new HardState(1, 7, 4));
         storage.applied(4);
         storage.saveCommit();
         assertEquals(4, log.hardState().commit());
         assertEquals(List.of(3, 1, 0), log.batchSizes());
         append(List.of(), new HardState(2, 7, 4));
-        assertEquals(2, log.hardState().term(), "a term or a vote is worth one");
+        assertEquals(2, log.hardState().term(), "a new term or vote is written immediately");
     }
 
-    /** Its own write waits behind another one: what is written here must not pass for it. */
+    /**
+     * The vote's own write is queued behind another one. If saveCommit wrote the vote, that write
+     * would complete early.
+     */
     @Test
     void saveCommitDoesNotWriteQueuedVote() {
         append(entries(1, 3, 1), new HardState(1, 7, 0));
@@ -60,7 +64,9 @@ class RaftLogStorageTest {
         storage.saveCommit();
         assertEquals(1, log.hardState().term());
         log.stall();
-        assertFalse(storage.append(List.of(), storage.commit()).isDone(), "it is not durable yet");
+        assertFalse(
+                storage.append(List.of(), storage.commit()).isDone(),
+                "the vote is not durable yet");
         assertEquals(2, log.hardState().term());
     }
 
@@ -70,7 +76,7 @@ class RaftLogStorageTest {
         storage.applied(2);
         storage.setHardState(new HardState(1, 7, 4));
         storage.append(entries(4, 4, 1), 0);
-        assertEquals(2, log.hardState().commit(), "a full disk may take the others back");
+        assertEquals(2, log.hardState().commit(), "a full disk may roll back the earlier batches");
     }
 
     @Test
@@ -121,7 +127,8 @@ class RaftLogStorageTest {
         assertEquals(1, storage.entries(1, 11, 0).size());
         assertEquals(2, storage.entries(1, 11, 2).size());
         storage.applied(10);
-        assertEquals(2, storage.entries(1, 11, 2).size(), "from disk alike");
+        assertEquals(
+                2, storage.entries(1, 11, 2).size(), "the limit also applies to reads from disk");
     }
 
     @Test

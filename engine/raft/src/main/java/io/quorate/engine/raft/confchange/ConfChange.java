@@ -5,24 +5,24 @@ import io.quorate.engine.raft.protocol.EntryType;
 import java.util.List;
 
 /**
- * A membership change. How it is made follows from its shape:
+ * A configuration change. Its steps and transition determine how it is carried out:
  *
  * <ul>
- *   <li>one step and {@link Transition#AUTO}: at once, as a simple change;
- *   <li>more steps, or another transition: through a joint configuration;
- *   <li>no step and {@link Transition#AUTO}: leaves the joint configuration.
+ *   <li>one step and {@link Transition#AUTO}: as a simple change;
+ *   <li>several steps, or another transition: through a joint configuration;
+ *   <li>no steps and {@link Transition#AUTO}: leaves the joint configuration.
  * </ul>
  *
  * @param transition how a joint configuration is entered and left
- * @param steps what changes; empty to leave a joint configuration
- * @param context opaque to the algorithm
- * @param id opaque to the algorithm; only the encoding {@link EntryType#CONF_CHANGE} carries it
- * @param encoding {@link EntryType#CONF_CHANGE} (one step, no transition) or {@link
- *     EntryType#CONF_CHANGE_V2} (any shape): what the change is in the log
+ * @param steps the changes to individual members; empty to leave a joint configuration
+ * @param context opaque application data
+ * @param id opaque to Raft; only {@link EntryType#CONF_CHANGE} can encode it
+ * @param encoding the entry type in the log: {@link EntryType#CONF_CHANGE} (one step and AUTO) or
+ *     {@link EntryType#CONF_CHANGE_V2}
  */
 public record ConfChange(
         Transition transition, List<Step> steps, byte[] context, long id, EntryType encoding) {
-    /** Leaves a joint configuration. */
+    /** The change that leaves a joint configuration. */
     public static final ConfChange LEAVE_JOINT =
             new ConfChange(Transition.AUTO, List.of(), new byte[0]);
 
@@ -36,28 +36,31 @@ public record ConfChange(
                 };
         if (!valid) {
             throw new IllegalArgumentException(
-                    "the encoding " + encoding + " cannot hold " + steps + ", " + transition);
+                    "entry type " + encoding + " cannot encode " + steps + ", " + transition);
         }
     }
 
-    /** A change of any shape. */
+    /** Creates a change that is encoded as {@link EntryType#CONF_CHANGE_V2}. */
     public ConfChange(Transition transition, List<Step> steps, byte[] context) {
         this(transition, steps, context, 0, EntryType.CONF_CHANGE_V2);
     }
 
-    /** A simple change in the original encoding, which is the one etcd's members propose. */
+    /** Returns a simple change in the original encoding, which is what etcd members propose. */
     public static ConfChange single(long id, Kind kind, long member, byte[] context) {
         var steps = List.of(new Step(kind, member));
         return new ConfChange(Transition.AUTO, steps, context, id, EntryType.CONF_CHANGE);
     }
 
-    /** How a joint configuration is used. The order is the wire number. */
+    /** Whether and how to use joint consensus. The ordinal is the value on the wire. */
     public enum Transition {
-        /** A joint configuration only if need be, left by itself. */
+        /** Uses a joint configuration only if necessary, and leaves it automatically. */
         AUTO,
-        /** A joint configuration in any case, left by itself. */
+        /** Always uses a joint configuration, and leaves it automatically. */
         JOINT_IMPLICIT,
-        /** A joint configuration in any case, left by a further change without steps. */
+        /**
+         * Always uses a joint configuration, which the application leaves by proposing an empty
+         * change.
+         */
         JOINT_EXPLICIT;
 
         private String wireName() {
@@ -69,7 +72,7 @@ public record ConfChange(
         }
     }
 
-    /** What happens to one member. The order is the wire number. */
+    /** The type of a step. The ordinal is the value on the wire. */
     public enum Kind {
         ADD_NODE,
         REMOVE_NODE,
@@ -87,10 +90,10 @@ public record ConfChange(
     }
 
     /**
-     * The change of one member.
+     * A change to one member.
      *
-     * @param kind what happens to it
-     * @param id the member; 0 voids the step
+     * @param kind the type of change
+     * @param id the member ID; 0 makes the step a no-op
      */
     public record Step(Kind kind, long id) {}
 
@@ -106,13 +109,16 @@ public record ConfChange(
         return transition != Transition.JOINT_EXPLICIT;
     }
 
-    /** The same change with every step voided: what is applied instead of a refused change. */
+    /**
+     * Returns this change with all member IDs set to 0. The application applies this in place of a
+     * change that it rejects.
+     */
     public ConfChange asNoOp() {
         var noOpSteps = steps.stream().map(step -> new Step(step.kind(), 0)).toList();
         return new ConfChange(transition, noOpSteps, context, id, encoding);
     }
 
-    /** For traces. */
+    /** Returns a description for log messages. */
     public String describe() {
         var text = new StringBuilder("transition:").append(transition.wireName());
         for (var step : steps) {

@@ -9,9 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Membership changes as bytes: the protobuf messages {@code raftpb.ConfChange} (entry type
- * CONF_CHANGE) and {@code raftpb.ConfChangeV2} (entry type CONF_CHANGE_V2), so that logs mean the
- * same to etcd's tools. Fields of value 0 are left out; unknown fields are skipped.
+ * Encodes configuration changes as the protobuf messages {@code raftpb.ConfChange} (entry type
+ * CONF_CHANGE) and {@code raftpb.ConfChangeV2} (entry type CONF_CHANGE_V2), so that etcd's tools
+ * can read the log. Fields with default values are omitted, and unknown fields are skipped.
  *
  * <pre>
  * ConfChange        1 id varint   2 kind varint   3 member varint   4 context bytes
@@ -27,7 +27,10 @@ public final class ConfChangeCodec {
 
     private ConfChangeCodec() {}
 
-    /** The data of an entry of type {@code change.encoding()}; empty for the plain leave-joint. */
+    /**
+     * Returns the data for an entry of type {@code change.encoding()}. It is empty for a plain
+     * leave-joint change.
+     */
     public static byte[] encode(ConfChange change) {
         var out = new Writer();
         if (change.encoding() == EntryType.CONF_CHANGE) {
@@ -52,25 +55,26 @@ public final class ConfChangeCodec {
     }
 
     /**
-     * The change in an entry of type CONF_CHANGE or CONF_CHANGE_V2.
+     * Decodes an entry of type CONF_CHANGE or CONF_CHANGE_V2.
      *
-     * @throws IllegalArgumentException when the entry is of another type or its data is broken
+     * @throws IllegalArgumentException if the entry has another type or is malformed
      */
     public static ConfChange decode(Entry entry) {
         return decode(entry.type(), entry.data());
     }
 
     /**
-     * The change that {@code data} holds.
+     * Decodes the data of an entry of the given type.
      *
-     * @throws IllegalArgumentException when the type is NORMAL or the data is broken
+     * @throws IllegalArgumentException if the type is NORMAL or the data is malformed
      */
     public static ConfChange decode(EntryType type, byte[] data) {
         return switch (type) {
             case CONF_CHANGE -> decodeSingle(new Reader(data));
             case CONF_CHANGE_V2 -> decodeV2(new Reader(data));
             case NORMAL ->
-                    throw new IllegalArgumentException("a normal entry holds no membership change");
+                    throw new IllegalArgumentException(
+                            "a normal entry is not a configuration change");
         };
     }
 
@@ -121,15 +125,17 @@ public final class ConfChangeCodec {
     }
 
     private static <T> T byOrdinal(T[] constants, long number) {
-        if (number < 0 || number >= constants.length) throw malformed("unknown constant " + number);
+        if (number < 0 || number >= constants.length) {
+            throw malformed("unknown enum value " + number);
+        }
         return constants[(int) number];
     }
 
     private static IllegalArgumentException malformed(String detail) {
-        return new IllegalArgumentException("broken membership change: " + detail);
+        return new IllegalArgumentException("malformed configuration change: " + detail);
     }
 
-    /** Writes fields, leaving out empty ones. */
+    /** Writes protobuf fields, omitting default values. */
     private static final class Writer {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -143,7 +149,7 @@ public final class ConfChangeCodec {
             if (value.length > 0) message(field, value);
         }
 
-        /** As bytes, but an empty message counts. */
+        /** Writes an embedded message, even if it is empty. */
         void message(int field, byte[] value) {
             rawVarint(field << 3 | BYTES);
             rawVarint(value.length);
@@ -164,7 +170,7 @@ public final class ConfChangeCodec {
         }
     }
 
-    /** Walks through the fields of one message. */
+    /** Iterates over the fields of one protobuf message. */
     private static final class Reader {
         private final byte[] data;
         private int position;
@@ -178,19 +184,19 @@ public final class ConfChangeCodec {
         boolean nextField() {
             if (position == data.length) return false;
             long key = rawVarint();
-            if (key >>> 3 == 0 || key >>> 32 != 0) throw malformed("field number");
+            if (key >>> 3 == 0 || key >>> 32 != 0) throw malformed("invalid field number");
             field = (int) (key >>> 3);
             wireType = (int) (key & 7);
             return true;
         }
 
         long varint() {
-            if (wireType != VARINT) throw malformed("field " + field + " is no number");
+            if (wireType != VARINT) throw malformed("field " + field + " is not a varint");
             return rawVarint();
         }
 
         byte[] bytes() {
-            if (wireType != BYTES) throw malformed("field " + field + " is no bytes");
+            if (wireType != BYTES) throw malformed("field " + field + " is not length-delimited");
             int start = advance(rawVarint());
             return Arrays.copyOfRange(data, start, position);
         }
@@ -201,12 +207,12 @@ public final class ConfChangeCodec {
                 case FIXED64 -> advance(8);
                 case BYTES -> advance(rawVarint());
                 case FIXED32 -> advance(4);
-                default -> throw malformed("wire type " + wireType);
+                default -> throw malformed("unsupported wire type " + wireType);
             }
         }
 
         private int advance(long length) {
-            if (length < 0 || length > data.length - position) throw malformed("cut off");
+            if (length < 0 || length > data.length - position) throw malformed("truncated");
             int start = position;
             position += (int) length;
             return start;
@@ -215,12 +221,12 @@ public final class ConfChangeCodec {
         private long rawVarint() {
             long value = 0;
             for (int shift = 0; shift < Long.SIZE; shift += 7) {
-                if (position == data.length) throw malformed("cut off");
+                if (position == data.length) throw malformed("truncated");
                 byte b = data[position++];
                 value |= (b & 0x7FL) << shift;
                 if (b >= 0) return value;
             }
-            throw malformed("number too long");
+            throw malformed("varint too long");
         }
     }
 }

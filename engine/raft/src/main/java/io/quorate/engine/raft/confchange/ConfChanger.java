@@ -13,26 +13,25 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Computes the membership that a change leads to, and refuses what is not allowed. It works on
- * copies: a refused change leaves no mark.
+ * Computes the configuration that results from a change, and rejects invalid changes. It works on
+ * copies, so a rejected change has no effect.
  *
  * <pre>
  *               simple (at most one voter differs)
  *              +------+
  *              v      |
- *   (1 2 3)  -----------  enterJoint -->  (1 2 4)&&(1 2 3)
- *   (1 2 4)  <----------  leaveJoint  --  (1 2 4)&&(1 2 3)
+ *   (1 2 3)  -----------  enterJoint -->  (1 2 4) and (1 2 3)
+ *   (1 2 4)  ←----------  leaveJoint  --  (1 2 4) and (1 2 3)
  * </pre>
  *
- * Simple changes are safe without a joint configuration because any two majorities of
- * configurations that differ by one voter overlap (dissertation §4.1); everything else goes through
- * joint consensus (§4.3).
+ * Simple changes are safe because any two majorities of configurations that differ by one voter
+ * overlap (dissertation §4.1). All other changes use joint consensus (§4.3).
  */
 public final class ConfChanger {
-    /** A membership with the progress of each member in it. */
+    /** A configuration and the progress of its members. */
     public record Result(ActiveConfig membership, List<Progress> members) {}
 
-    /** The change cannot be made in this membership. */
+    /** The change is not valid in the current configuration. */
     public static final class InvalidChangeException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -54,8 +53,8 @@ public final class ConfChanger {
     /**
      * Prepares one change.
      *
-     * @param tracker what the change starts from; not changed
-     * @param lastIndex last index of the log, where new members are probed first
+     * @param tracker the current configuration; not modified
+     * @param lastIndex the last log index, at which new members are first probed
      */
     ConfChanger(ProgressTracker tracker, long lastIndex) {
         this.tracker = tracker;
@@ -69,7 +68,7 @@ public final class ConfChanger {
         for (var member : tracker.members()) members.put(member.id, new Progress(member));
     }
 
-    /** Makes a committed change. */
+    /** Computes the result of a committed change. */
     public static Result apply(ProgressTracker tracker, long lastIndex, ConfChange change)
             throws InvalidChangeException {
         var changer = new ConfChanger(tracker, lastIndex);
@@ -79,8 +78,8 @@ public final class ConfChanger {
     }
 
     /**
-     * Brings an empty tracker to a stored membership, by the changes that lead there: what comes
-     * out obeys the same rules as a membership that grew.
+     * Restores a stored configuration into an empty tracker. It replays equivalent changes, so the
+     * result satisfies the same invariants as any other configuration.
      */
     public static void restore(ProgressTracker tracker, long lastIndex, ConfState conf)
             throws InvalidChangeException {
@@ -111,7 +110,7 @@ public final class ConfChanger {
         tracker.switchTo(new ConfChanger(tracker, lastIndex).simple(List.of(step(kind, id))));
     }
 
-    /** Changes that differ in at most one voter from what is. */
+    /** Applies steps that change at most one voter. */
     Result simple(List<ConfChange.Step> steps) throws InvalidChangeException {
         if (isJoint()) {
             throw new InvalidChangeException("can't apply simple config change in joint config");
@@ -125,7 +124,10 @@ public final class ConfChanger {
         return result();
     }
 
-    /** Keeps the voters as the outgoing half and makes the changes in the incoming one. */
+    /**
+     * Enters a joint configuration: the current voters become the outgoing ones, and the steps
+     * apply to the incoming ones.
+     */
     Result enterJoint(boolean leaveAutomatically, List<ConfChange.Step> steps)
             throws InvalidChangeException {
         if (isJoint()) throw new InvalidChangeException("config is already joint");
@@ -138,7 +140,10 @@ public final class ConfChanger {
         return result();
     }
 
-    /** Drops the outgoing half; voters that were to become learners do so now. */
+    /**
+     * Leaves the joint configuration: drops the outgoing voters and completes pending demotions to
+     * learner.
+     */
     Result leaveJoint() throws InvalidChangeException {
         if (!isJoint()) throw new InvalidChangeException("can't leave a non-joint config");
         for (int i = 0; i < learnersNext.size(); i++) {
@@ -158,7 +163,7 @@ public final class ConfChanger {
 
     private void applySteps(List<ConfChange.Step> steps) throws InvalidChangeException {
         for (var step : steps) {
-            // Id 0 is how the layer above voids a step that it refuses at apply.
+            // The application sets the ID to 0 when it rejects a change at apply time.
             if (step.id() == 0) continue;
             switch (step.kind()) {
                 case ADD_NODE -> makeVoter(step.id());
@@ -192,7 +197,7 @@ public final class ConfChanger {
         if (member.isLearner()) return;
         incoming = incoming.without(id);
         if (outgoing.contains(id)) {
-            // It still votes in the outgoing half, and nobody is voter and learner at once.
+            // It is still an outgoing voter, and a member cannot be both voter and learner.
             learnersNext = learnersNext.with(id);
         } else {
             member.setLearner(true);
@@ -210,7 +215,7 @@ public final class ConfChanger {
 
     private Progress newMember(long id, boolean learner) {
         var member = new Progress(id, Math.max(lastIndex, 1), tracker.newInflights(), learner);
-        // It had no chance to answer yet; check-quorum must not hold that against the leader.
+        // It has had no chance to respond yet, so check-quorum must not count it as inactive.
         member.setRecentlyActive(true);
         return member;
     }

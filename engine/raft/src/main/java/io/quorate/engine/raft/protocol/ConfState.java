@@ -3,14 +3,14 @@ package io.quorate.engine.raft.protocol;
 import java.util.List;
 
 /**
- * The membership as of some index. Ids are unsigned; each list comes out ascending, whatever order
- * it was given in, so that equal memberships are equal records.
+ * The configuration at some log index. Each list is sorted by unsigned ID, so that equal
+ * configurations are equal records.
  *
- * @param voters voting members (the incoming half of a joint configuration)
- * @param learners members that replicate and do not vote
- * @param votersOutgoing voters of the outgoing half; empty outside a joint configuration
- * @param learnersNext outgoing voters that become learners when the joint configuration is left
- * @param autoLeave whether the leader leaves the joint configuration by itself
+ * @param voters the voters; in a joint configuration, the incoming voters
+ * @param learners the members that replicate the log but do not vote
+ * @param votersOutgoing the outgoing voters; empty outside a joint configuration
+ * @param learnersNext the outgoing voters that become learners when the joint configuration is left
+ * @param autoLeave whether the leader leaves the joint configuration automatically
  */
 public record ConfState(
         List<Long> voters,
@@ -32,7 +32,7 @@ public record ConfState(
         return new ConfState(voters, List.of(), List.of(), List.of(), false);
     }
 
-    /** Whether this member is a voter, in either half, or a learner. */
+    /** Returns whether a member is an incoming voter, an outgoing voter or a learner. */
     public boolean contains(long id) {
         return voters.contains(id) || learners.contains(id) || votersOutgoing.contains(id);
     }

@@ -3,17 +3,17 @@ package io.quorate.engine.raft.protocol;
 import java.util.List;
 
 /**
- * One entry of the log.
+ * An entry of the Raft log.
  *
- * @param term term of the leader that made it
- * @param index position, from 1
- * @param type what {@code data} is
- * @param data never changed once here; empty for the entry a new leader starts its term with
+ * @param term the term of the leader that created it
+ * @param index the position in the log, starting at 1
+ * @param type the type of the data
+ * @param data the payload, which must not be modified; empty for the first entry of a new leader
  */
 public record Entry(long term, long index, EntryType type, byte[] data) {
     /**
-     * Bytes this entry takes in etcd's encoding, at least 1. The bounds on messages and on entries
-     * being applied are counted in it, so that empty entries count as well.
+     * Returns the size of this entry in etcd's encoding, which is at least 1. Message and apply
+     * limits use this size, so that empty entries count too.
      */
     public int encodedBytes() {
         return 5 + varintBytes(term) + varintBytes(index) + varintBytes(data.length) + data.length;
@@ -25,14 +25,17 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
         return sum;
     }
 
-    /** Bytes of the data alone, which is what a backlog of proposals is measured in. */
+    /** Returns the total payload size, by which the uncommitted proposals are limited. */
     public static long dataBytes(List<Entry> entries) {
         long sum = 0;
         for (int i = 0; i < entries.size(); i++) sum += entries.get(i).data().length;
         return sum;
     }
 
-    /** The longest prefix of so many encoded bytes, but at least one entry if there is one. */
+    /**
+     * Returns the longest prefix within {@code maxBytes} of encoded size, but at least one entry of
+     * a non-empty list.
+     */
     public static List<Entry> limit(List<Entry> entries, long maxBytes) {
         long sum = 0;
         for (int i = 0; i < entries.size(); i++) {

@@ -1,11 +1,11 @@
 package io.quorate.engine.raft.protocol;
 
-/** What the data of an {@link Entry} is. The order of the constants is the wire number. */
+/** The type of an {@link Entry}. The ordinal is the value on the wire. */
 public enum EntryType {
-    /** A proposal of the application. */
+    /** An application command. */
     NORMAL,
-    /** An encoded single membership change. */
+    /** A configuration change of a single member. */
     CONF_CHANGE,
-    /** An encoded membership change of any shape (joint consensus). */
+    /** A configuration change of any number of members, which may use joint consensus. */
     CONF_CHANGE_V2
 }

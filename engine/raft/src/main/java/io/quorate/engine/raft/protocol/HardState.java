@@ -1,11 +1,11 @@
 package io.quorate.engine.raft.protocol;
 
 /**
- * What must be on stable storage before messages that depend on it are sent (Raft figure 2).
+ * The state that must be on stable storage before dependent messages are sent (Raft figure 2).
  *
- * @param term latest term seen
- * @param vote member voted for in that term, 0 for none
- * @param commit highest index known to be committed
+ * @param term the latest term seen
+ * @param vote the member voted for in that term, or 0
+ * @param commit the highest index known to be committed
  */
 public record HardState(long term, long vote, long commit) {
     public static final HardState EMPTY = new HardState(0, 0, 0);

@@ -4,23 +4,23 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A message between members, or between a member and its own storage. Which fields a type uses is
- * said in {@link MessageType}; unused ones are zero, empty or null.
+ * A message between members, or between a member and its local storage. {@link MessageType} lists
+ * the fields that each type uses; the others are zero, empty or null.
  *
- * @param type kind
- * @param to receiver
- * @param from sender
- * @param term sender's term, 0 for local messages
- * @param logTerm term of the entry at {@code index}
- * @param index index before {@code entries}, or the index acknowledged
- * @param entries entries carried
- * @param commit sender's commit index
- * @param vote for STORAGE_APPEND: the vote to store
- * @param snapshot snapshot carried, or null
- * @param reject whether a request was refused
- * @param rejectHint the index to try next after a refusal
- * @param context opaque bytes that come back in the answer
- * @param responses for storage messages: what to step once the work is done
+ * @param type the message type
+ * @param to the receiver
+ * @param from the sender
+ * @param term the sender's term, or 0 for local messages
+ * @param logTerm the term of the entry at {@code index}
+ * @param index the index preceding {@code entries}, or the acknowledged index
+ * @param entries the log entries
+ * @param commit the sender's commit index
+ * @param vote the vote to persist, in STORAGE_APPEND
+ * @param snapshot the snapshot, or null
+ * @param reject whether the request was rejected
+ * @param rejectHint the index to try next after a rejection
+ * @param context opaque bytes that the response echoes
+ * @param responses in storage messages, the messages to deliver when the work is done
  */
 public record Message(
         MessageType type,
@@ -38,15 +38,15 @@ public record Message(
         byte[] context,
         List<Message> responses) {
     /**
-     * Whether this is an APP that only tells a commit index, and is not answered unless it is
-     * rejected.
+     * Returns whether this is an APP that only carries the commit index and gets no response unless
+     * it is rejected.
      */
     public boolean isCommitNotice() {
         return type == MessageType.APP
                 && Arrays.equals(context, MessageFactory.COMMIT_NOTICE_CONTEXT);
     }
 
-    /** The same with other responses. */
+    /** Returns this message with other responses. */
     public Message withResponses(List<Message> newResponses) {
         return new Message(
                 type,

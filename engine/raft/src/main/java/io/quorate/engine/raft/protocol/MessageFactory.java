@@ -4,19 +4,19 @@ import io.quorate.engine.raft.RawNode;
 
 import java.util.List;
 
-/** Makes messages, each kind with the fields that it uses. */
+/** Creates each type of message with the fields that it uses. */
 public final class MessageFactory {
     static final byte[] COMMIT_NOTICE_CONTEXT = {1};
     private static final byte[] NO_CONTEXT = new byte[0];
 
     private MessageFactory() {}
 
-    /** A message without content. */
+    /** Returns a message without a payload. */
     public static Message plain(MessageType type, long to, long from, long term) {
         return create(type, to, from, term, 0, 0, List.of(), 0, null, false, 0, NO_CONTEXT);
     }
 
-    /** An append without entries that wants no answer, unless it is rejected. */
+    /** Returns an empty append that gets no response unless it is rejected. */
     public static Message commitNotice(
             long to, long from, long term, EntryId previous, long commit) {
         return create(
@@ -131,7 +131,7 @@ public final class MessageFactory {
                 context);
     }
 
-    /** A VOTE or PRE_VOTE. */
+    /** Returns a VOTE or PRE_VOTE. */
     public static Message voteRequest(
             MessageType type, long to, long from, long term, EntryId last, byte[] context) {
         return create(
@@ -149,23 +149,22 @@ public final class MessageFactory {
                 context);
     }
 
-    /** A VOTE_RESP or PRE_VOTE_RESP. */
+    /** Returns a VOTE_RESP or PRE_VOTE_RESP. */
     public static Message voteResponse(
             MessageType type, long to, long from, long term, boolean reject) {
         return create(type, to, from, term, 0, 0, List.of(), 0, null, reject, 0, NO_CONTEXT);
     }
 
-    /** Proposed entries; without a term, for they are good for whatever leader they find. */
+    /** Returns a PROP. It has no term, because any leader may accept it. */
     public static Message propose(long to, long from, List<Entry> entries) {
         return create(MessageType.PROP, to, from, 0, 0, 0, entries, 0, null, false, 0, NO_CONTEXT);
     }
 
     /**
-     * A READ_INDEX; its context travels as the data of an entry.
+     * Returns a READ_INDEX, whose context is the data of its only entry.
      *
-     * @param senderTerm the term in which {@code from} followed after the read had begun; 0 if
-     *     unknown. It is not the message's term, which must be 0 for a member of etcd to pass the
-     *     message on
+     * @param senderTerm the sender's term at a time after the read began, or 0 if unknown. It is
+     *     sent as logTerm, because etcd forwards the message only if its term is 0
      */
     public static Message readIndex(long to, long from, long senderTerm, List<Entry> context) {
         return create(
@@ -239,7 +238,10 @@ public final class MessageFactory {
                 responses);
     }
 
-    /** What is stable once a STORAGE_APPEND is done; {@code last} is (0, 0) for no entries. */
+    /**
+     * Returns the response to a STORAGE_APPEND. {@code last} is the last stable entry, or (0, 0) if
+     * there is none.
+     */
     public static Message storageAppendResponse(
             long to, long term, EntryId last, Snapshot snapshot) {
         return create(

@@ -1,40 +1,38 @@
 package io.quorate.engine.raft.protocol;
 
-import io.quorate.engine.raft.RaftConfig;
-
 /**
- * The kinds of {@link Message}. The order of the constants is etcd's wire number.
+ * The types of {@link Message}. The ordinal is the value in etcd's wire format.
  *
  * <pre>
- * type                  from          carries
- * HUP                   itself        start an election
- * BEAT                  itself        send heartbeats
- * PROP                  anybody       entries to append; a follower forwards it to its leader
- * APP                   leader        entries after (index, logTerm); commit           (Raft §5.3)
- * APP_RESP              member        index that matches; or reject, rejectHint, logTerm
- * VOTE                  candidate     (index, logTerm) of its last entry               (Raft §5.2)
- * VOTE_RESP             voter         reject
- * SNAP                  leader        snapshot                                         (Raft §7)
- * HEARTBEAT             leader        commit; context of a read round
- * HEARTBEAT_RESP        member        the same context
- * UNREACHABLE           transport     a message to {@code from} was lost
- * SNAP_STATUS           transport     the snapshot to {@code from} is done; reject if it failed
- * CHECK_QUORUM          itself        step down if no majority was heard of
- * TRANSFER_LEADER       anybody       hand over to {@code from}              (dissertation §3.10)
- * TIMEOUT_NOW           leader        start an election at once
- * READ_INDEX            anybody       one entry whose data is the read's context        (§6.4)
- * READ_INDEX_RESP       leader        index to wait for, and the same entry
- * PRE_VOTE              pre-candidate as VOTE, for the term to come                     (§9.6)
- * PRE_VOTE_RESP         voter         reject
- * STORAGE_APPEND        itself        entries, hard state (term, vote, commit), snapshot to store
- * STORAGE_APPEND_RESP   log storage   (index, logTerm) that is stable; snapshot in place
- * STORAGE_APPLY         itself        entries to apply
- * STORAGE_APPLY_RESP    state         entries applied
- * FORGET_LEADER         itself        be without a leader in this term
+ * type                 sender         meaning and fields
+ * HUP                  local          start an election
+ * BEAT                 local          send heartbeats
+ * PROP                 any member     entries to append; followers forward it to the leader
+ * APP                  leader         entries after (index, logTerm); commit       (Raft §5.3)
+ * APP_RESP             any member     match index; or reject, rejectHint, logTerm
+ * VOTE                 candidate      (index, logTerm) of its last entry           (Raft §5.2)
+ * VOTE_RESP            voter          reject
+ * SNAP                 leader         snapshot                                     (Raft §7)
+ * HEARTBEAT            leader         commit; context of a ReadIndex round
+ * HEARTBEAT_RESP       any member     the same context
+ * UNREACHABLE          transport      a message to "from" was lost
+ * SNAP_STATUS          transport      the snapshot to "from" ended; reject if it failed
+ * CHECK_QUORUM         local          step down unless a majority is active
+ * TRANSFER_LEADER      any member     transfer leadership to "from"       (dissertation §3.10)
+ * TIMEOUT_NOW          leader         start an election immediately
+ * READ_INDEX           any member     one entry with the read's context    (dissertation §6.4)
+ * READ_INDEX_RESP      leader         the read index and the same entry
+ * PRE_VOTE             pre-candidate  like VOTE, for the next term         (dissertation §9.6)
+ * PRE_VOTE_RESP        voter          reject
+ * STORAGE_APPEND       local          entries, hard state and snapshot to persist
+ * STORAGE_APPEND_RESP  append thread  (index, logTerm) that is stable; installed snapshot
+ * STORAGE_APPLY        local          entries to apply
+ * STORAGE_APPLY_RESP   apply thread   applied entries
+ * FORGET_LEADER        local          forget the leader of the current term
  * </pre>
  *
- * With {@link RaftConfig#reduceMessages} an APP may say by its context that it wants no answer, and
- * a READ_INDEX has its sender's term as logTerm.
+ * With {@code RaftConfig.reduceMessages}, the context of an APP may indicate that no response is
+ * needed, and the logTerm of a READ_INDEX is its sender's term.
  */
 public enum MessageType {
     HUP("MsgHup"),
@@ -68,12 +66,12 @@ public enum MessageType {
         this.wireName = wireName;
     }
 
-    /** etcd's name of this type, as in {@code MsgApp}. */
+    /** Returns etcd's name for this type, such as {@code MsgApp}. */
     public String wireName() {
         return wireName;
     }
 
-    /** Whether messages of this type never cross the network. */
+    /** Returns whether messages of this type are never sent over the network. */
     public boolean isLocal() {
         return switch (this) {
             case HUP,
@@ -105,7 +103,7 @@ public enum MessageType {
         };
     }
 
-    /** Whether this type answers another, and so makes sense from known members only. */
+    /** Returns whether this type is a response, which is accepted only from known members. */
     public boolean isResponse() {
         return switch (this) {
             case APP_RESP,

@@ -1,12 +1,12 @@
 package io.quorate.engine.raft.protocol;
 
 /**
- * A state as of an index, as the algorithm sees it.
+ * A snapshot of the state machine.
  *
- * @param index index of the last entry that the state holds, 0 for no snapshot
- * @param term its term
- * @param conf membership as of that index
- * @param data opaque to the algorithm
+ * @param index the index of the last included entry, or 0 for no snapshot
+ * @param term the term of that entry
+ * @param conf the configuration at that index
+ * @param data opaque application data
  */
 public record Snapshot(long index, long term, ConfState conf, byte[] data) {
     public static final Snapshot NONE = new Snapshot(0, 0, ConfState.EMPTY, new byte[0]);

@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * An immutable set of member ids in ascending order. Ids are unsigned: half of the ids etcd hands
- * out would be negative as a {@code long}. Groups are small, so sorted arrays beat hashing and give
- * every member the same order of iteration.
+ * An immutable set of member IDs in ascending unsigned order; half of etcd's IDs are negative as a
+ * {@code long}. Groups are small, so a sorted array is faster than hashing and gives every member
+ * the same iteration order.
  */
 public final class IdSet {
     public static final IdSet EMPTY = new IdSet(new long[0]);
@@ -39,7 +39,7 @@ public final class IdSet {
         return ids.length == 0;
     }
 
-    /** The id at this position of the ascending order. */
+    /** Returns the ID at a position in ascending order. */
     public long get(int position) {
         return ids[position];
     }
@@ -74,7 +74,7 @@ public final class IdSet {
         return set;
     }
 
-    /** How many ids are in exactly one of the two sets. */
+    /** Returns the number of IDs that are in exactly one of the two sets. */
     public int symmetricDifferenceSize(IdSet other) {
         int n = 0;
         for (long id : ids) if (!other.contains(id)) n++;
@@ -98,7 +98,7 @@ public final class IdSet {
         return Arrays.hashCode(ids);
     }
 
-    /** As in {@code (1 2 a)}: hexadecimal, as members are named everywhere. */
+    /** Returns the IDs in hexadecimal, such as {@code (1 2 a)}. */
     @Override
     public String toString() {
         var text = new StringBuilder("(");

@@ -3,11 +3,11 @@ package io.quorate.engine.raft.quorum;
 import java.util.Map;
 
 /**
- * Voters while one configuration gives way to another: each decision needs both majorities (Raft
- * §6, dissertation §4.3).
+ * The voters of a possibly joint configuration. In joint consensus every decision needs a majority
+ * of both sets (Raft §6, dissertation §4.3).
  *
- * @param incoming the configuration to come, or the only one
- * @param outgoing the configuration to go; empty outside a joint configuration
+ * @param incoming the new voters, or the only ones
+ * @param outgoing the old voters; empty outside a joint configuration
  */
 public record JointConfig(MajorityConfig incoming, MajorityConfig outgoing) {
     public static final JointConfig EMPTY =
@@ -17,7 +17,7 @@ public record JointConfig(MajorityConfig incoming, MajorityConfig outgoing) {
         return !outgoing.ids().isEmpty();
     }
 
-    /** Everybody with a vote in either half. */
+    /** Returns the union of the incoming and outgoing voters. */
     public IdSet ids() {
         return isJoint() ? incoming.ids().union(outgoing.ids()) : incoming.ids();
     }

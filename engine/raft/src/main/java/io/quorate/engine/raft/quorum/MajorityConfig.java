@@ -3,22 +3,22 @@ package io.quorate.engine.raft.quorum;
 import java.util.Arrays;
 import java.util.Map;
 
-/** Voters that decide by simple majority (Raft §5.1). */
+/** A set of voters that decides by simple majority (Raft §5.1). */
 public record MajorityConfig(IdSet ids) {
     static final MajorityConfig EMPTY = new MajorityConfig(IdSet.EMPTY);
 
     /**
-     * What an empty configuration has committed: everything, so that it never holds back a joint.
+     * The commit index of an empty configuration, so that it never limits a joint configuration.
      */
     static final long INFINITE = Long.MAX_VALUE;
 
-    /** The highest index a voter has acknowledged. */
+    /** Looks up the highest index that each voter has acknowledged. */
     public interface AckedIndexes {
-        /** The index, 0 when nothing was heard of this voter. */
+        /** Returns the acknowledged index, or 0 if it is unknown. */
         long index(long voter);
     }
 
-    /** The highest index that a majority has acknowledged. */
+    /** Returns the highest index that a majority has acknowledged. */
     long committedIndex(AckedIndexes acked) {
         int n = ids.size();
         if (n == 0) return INFINITE;
@@ -26,12 +26,12 @@ public record MajorityConfig(IdSet ids) {
         var indexes = new long[n];
         for (int i = 0; i < n; i++) indexes[i] = acked.index(ids.get(i));
         Arrays.sort(indexes);
-        // A majority stands at or to the right of this position.
+        // The indexes from this position onward form a majority.
         return indexes[n - (n / 2 + 1)];
     }
 
     VoteResult voteResult(Map<Long, Boolean> votes) {
-        // An empty half of a joint configuration has no say, as with committedIndex.
+        // An empty half of a joint configuration must not affect the result.
         if (ids.isEmpty()) return VoteResult.WON;
         int granted = 0;
         int missing = 0;

@@ -1,11 +1,11 @@
 package io.quorate.engine.raft.quorum;
 
-/** What a set of votes amounts to. */
+/** The result of a vote. */
 public enum VoteResult {
-    /** Votes that are still out decide. */
+    /** The outcome depends on outstanding votes. */
     PENDING,
-    /** No majority of yes is possible any more. */
+    /** A quorum can no longer be reached. */
     LOST,
-    /** A majority said yes. */
+    /** A quorum has voted yes. */
     WON
 }

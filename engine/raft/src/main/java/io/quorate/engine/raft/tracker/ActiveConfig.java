@@ -5,14 +5,14 @@ import io.quorate.engine.raft.quorum.IdSet;
 import io.quorate.engine.raft.quorum.JointConfig;
 
 /**
- * The members of the group, as this member has applied them. A member is either a voter (in one or
- * both halves) or a learner, never both; a voter that is to become a learner waits in {@code
- * learnersNext} until the half that still counts its vote is gone.
+ * The configuration that this member has applied. A member is a voter (incoming, outgoing or both)
+ * or a learner, but never both. A demoted voter stays in {@code learnersNext} until the joint
+ * configuration is left.
  *
- * @param voters ids of the members that vote
- * @param learners ids of the members that replicate only
- * @param learnersNext outgoing voters that become learners when the joint configuration is left
- * @param autoLeave whether the leader leaves the joint configuration by itself
+ * @param voters the voting members
+ * @param learners the members that only replicate the log
+ * @param learnersNext the outgoing voters that become learners when the joint configuration is left
+ * @param autoLeave whether the leader leaves the joint configuration automatically
  */
 public record ActiveConfig(
         JointConfig voters, IdSet learners, IdSet learnersNext, boolean autoLeave) {

@@ -3,8 +3,8 @@ package io.quorate.engine.raft.tracker;
 import java.util.Arrays;
 
 /**
- * The sliding window of append messages on their way to one follower: a ring of (last index, bytes)
- * that grows on demand. The byte bound is soft: the message that crosses it is still sent.
+ * The sliding window of unacknowledged append messages to one follower, as a growable ring buffer
+ * of last indexes and sizes. The byte limit is soft: the message that exceeds it is still sent.
  */
 public final class Inflights {
     private final int maxMessages;
@@ -16,8 +16,10 @@ public final class Inflights {
     private long bytes;
 
     /**
-     * @param maxMessages from 1
-     * @param maxBytes 0 for no bound
+     * Creates an empty window.
+     *
+     * @param maxMessages at least 1
+     * @param maxBytes 0 for no limit
      */
     Inflights(int maxMessages, long maxBytes) {
         this.maxMessages = maxMessages;
@@ -32,7 +34,7 @@ public final class Inflights {
         return count;
     }
 
-    /** Notes a message that ends with the entry at {@code lastIndex}; indexes ascend. */
+    /** Adds a message whose last entry is {@code lastIndex}. Indexes must be increasing. */
     void add(long lastIndex, long messageBytes) {
         if (isFull()) throw new IllegalStateException("cannot add into a full window");
         if (count == indexes.length) grow();
@@ -43,7 +45,7 @@ public final class Inflights {
         bytes += messageBytes;
     }
 
-    /** Forgets the messages that end at or before {@code index}: they have arrived. */
+    /** Removes the acknowledged messages, which end at or before {@code index}. */
     public void freeUpTo(long index) {
         while (count > 0 && indexes[start] <= index) {
             bytes -= sizes[start];

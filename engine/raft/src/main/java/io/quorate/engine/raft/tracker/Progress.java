@@ -1,23 +1,23 @@
 package io.quorate.engine.raft.tracker;
 
 /**
- * How far one member has got, as its leader sees it (nextIndex and matchIndex of Raft figure 2,
- * with flow control).
+ * The leader's view of one member's replication progress: nextIndex and matchIndex (Raft figure 2),
+ * plus flow control.
  *
  * <pre>
- * state      leader sends                    leaves it when
- * PROBE      one append per heartbeat round  an append is accepted           -> REPLICATE
- *                                            the log no longer reaches back  -> SNAPSHOT
- * REPLICATE  a window of appends, without    an append is refused, or the
- *            waiting for answers             member is unreachable           -> PROBE
- *                                            the log no longer reaches back  -> SNAPSHOT
- * SNAPSHOT   nothing                         the member acknowledges an index
- *                                            that the log can continue from  -> REPLICATE
- *                                            the snapshot is reported        -> PROBE
+ * state      the leader sends            transitions
+ * PROBE      one append per heartbeat    an append is accepted           -> REPLICATE
+ *                                        the entries are compacted       -> SNAPSHOT
+ * REPLICATE  pipelined appends, up to    an append is rejected, or the
+ *            the in-flight limit         member is unreachable           -> PROBE
+ *                                        the entries are compacted       -> SNAPSHOT
+ * SNAPSHOT   nothing                     the member acknowledges an index
+ *                                        from which the log continues    -> REPLICATE
+ *                                        the snapshot status is reported -> PROBE
  * </pre>
  */
 public final class Progress {
-    /** How the leader replicates to a member. */
+    /** The replication mode for a member. */
     public enum State {
         PROBE("StateProbe"),
         REPLICATE("StateReplicate"),
@@ -42,13 +42,13 @@ public final class Progress {
     private long match;
     private long next;
     private long pendingSnapshot;
-    // The highest commit index on its way to the member; falls back when appends may be lost.
+    // The highest commit index sent to the member. It is lowered when appends may have been lost.
     private long sentCommit;
     private boolean learner;
     private boolean recentlyActive;
     private boolean appendsPaused;
 
-    /** A member nothing is known of but that entries from {@code next} on can be tried. */
+    /** Creates the progress of a member that is to be probed at {@code next}. */
     public Progress(long id, long next, Inflights inflights, boolean learner) {
         this.id = id;
         this.next = next;
@@ -56,7 +56,7 @@ public final class Progress {
         this.learner = learner;
     }
 
-    /** The same progress under another membership; the window is shared, the rest is copied. */
+    /** Copies a progress for use in a new configuration. The in-flight window is shared. */
     public Progress(Progress other) {
         this(other.id, other.next, other.inflights, other.learner);
         state = other.state;
@@ -71,17 +71,17 @@ public final class Progress {
         return state;
     }
 
-    /** Index up to which the member's log is known to equal the leader's. */
+    /** Returns the highest index up to which the member's log is known to match the leader's. */
     public long match() {
         return match;
     }
 
-    /** Index of the next entry to send; {@code match < next}. */
+    /** Returns the index of the next entry to send; {@code match < next}. */
     public long next() {
         return next;
     }
 
-    /** Index of the snapshot on its way in state SNAPSHOT, else 0. */
+    /** Returns the index of the snapshot in flight in state SNAPSHOT, and otherwise 0. */
     public long pendingSnapshot() {
         return pendingSnapshot;
     }
@@ -102,12 +102,12 @@ public final class Progress {
         return recentlyActive;
     }
 
-    /** Notes that the member was (not) heard of in this check-quorum round. */
+    /** Records whether the member has responded in the current check-quorum period. */
     public void setRecentlyActive(boolean active) {
         recentlyActive = active;
     }
 
-    /** Lets one more append through, so that a lost one cannot stall the member for good. */
+    /** Allows one more append, so that a lost one cannot stall replication permanently. */
     public void resumeAppends() {
         appendsPaused = false;
     }
@@ -117,7 +117,7 @@ public final class Progress {
     }
 
     public void becomeProbe() {
-        // A member that has the snapshot continues right behind it.
+        // After a snapshot, continue with the entry that follows it.
         long afterSnapshot = state == State.SNAPSHOT ? pendingSnapshot + 1 : 0;
         enter(State.PROBE);
         next = Math.max(match + 1, afterSnapshot);
@@ -136,7 +136,7 @@ public final class Progress {
         sentCommit = index;
     }
 
-    /** The snapshot on its way will not arrive, so probing starts from what is known to match. */
+    /** Abandons the pending snapshot and probes from the match index. */
     public void snapshotFailed() {
         pendingSnapshot = 0;
         becomeProbe();
@@ -149,7 +149,9 @@ public final class Progress {
         inflights.clear();
     }
 
-    /** An append with so many entries from {@code next} on was sent. */
+    /**
+     * Records that an append with the given number of entries was sent, starting at {@code next}.
+     */
     public void sentEntries(int entries, long bytes) {
         switch (state) {
             case REPLICATE -> {
@@ -157,7 +159,8 @@ public final class Progress {
                     next += entries;
                     inflights.add(next - 1, bytes);
                 }
-                // What goes out on a full window is a probe; the next waits for a heartbeat.
+                // An append sent with a full window is a probe; the next one waits for a heartbeat
+                // response.
                 appendsPaused = inflights.isFull();
             }
             case PROBE -> {
@@ -172,12 +175,12 @@ public final class Progress {
         sentCommit = commit;
     }
 
-    /** Whether telling this commit index may let the member commit more than it was told before. */
+    /** Returns whether sending this commit index could advance the member's commit index. */
     public boolean canBumpCommit(long commit) {
         return commit > sentCommit && sentCommit < next - 1;
     }
 
-    /** Takes an acknowledgement; false when it says nothing new. */
+    /** Handles an acknowledgement. Returns false if it is stale. */
     public boolean maybeUpdate(long acknowledged) {
         if (acknowledged <= match) return false;
         match = acknowledged;
@@ -187,7 +190,8 @@ public final class Progress {
     }
 
     /**
-     * Takes the refusal of an append that followed {@code rejected}; false when it is out of date.
+     * Handles the rejection of an append whose preceding index was {@code rejected}. Returns false
+     * if the rejection is stale.
      *
      * @param matchHint the highest index at which the logs may match
      */
@@ -198,7 +202,7 @@ public final class Progress {
             sentCommit = Math.min(sentCommit, next - 1);
             return true;
         }
-        // Probes go one at a time: a refusal of anything but the last one is old.
+        // Only one probe is in flight, so a rejection of any other index is stale.
         if (next - 1 != rejected) return false;
         next = Math.max(Math.min(rejected, matchHint + 1), match + 1);
         sentCommit = Math.min(sentCommit, next - 1);
@@ -213,7 +217,7 @@ public final class Progress {
         };
     }
 
-    /** Starts over at a change of term: what the member has is to be found out again. */
+    /** Resets the progress after a change of term or role. */
     public void reset(long newNext, long newMatch) {
         enter(State.PROBE);
         next = newNext;

@@ -9,15 +9,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The membership this member has applied, with the replication progress of everybody in it and the
- * votes of the current election.
+ * Tracks the applied configuration, the replication progress of each member, and the votes of the
+ * current election.
  */
 public final class ProgressTracker {
     private final int maxInflightMessages;
     private final long maxInflightBytes;
 
     private ActiveConfig membership = ActiveConfig.EMPTY;
-    // Ascending by id, so that each round of messages goes out in the same order.
+    // Sorted by ID, so that messages are always sent in the same order.
     private Progress[] members = new Progress[0];
     private final Map<Long, Boolean> votes = new HashMap<>();
     private final MajorityConfig.AckedIndexes ackedIndexes = this::match;
@@ -31,18 +31,18 @@ public final class ProgressTracker {
         return membership;
     }
 
-    /** Everybody, ascending by id; not to be changed. */
+    /** Returns all members, sorted by ID. The caller must not modify the array. */
     public Progress[] members() {
         return members;
     }
 
-    /** Progress of this member, or null when it does not belong to the group. */
+    /** Returns the progress of a member, or null if it is not in the configuration. */
     public Progress get(long id) {
         for (var member : members) if (member.id == id) return member;
         return null;
     }
 
-    /** Takes the outcome of a membership change. */
+    /** Switches to the result of a configuration change. */
     public void switchTo(ConfChanger.Result result) {
         membership = result.membership();
         members = result.members().toArray(Progress[]::new);
@@ -53,13 +53,13 @@ public final class ProgressTracker {
         return new Inflights(maxInflightMessages, maxInflightBytes);
     }
 
-    /** Whether a single voter decides alone. */
+    /** Returns whether there is exactly one voter. */
     public boolean isSingleton() {
         var voters = membership.voters();
         return voters.incoming().ids().size() == 1 && !voters.isJoint();
     }
 
-    /** The highest index that the voters have on stable storage by majority. */
+    /** Returns the highest index that a quorum has on stable storage. */
     public long committedIndex() {
         return membership.voters().committedIndex(ackedIndexes);
     }
@@ -69,7 +69,7 @@ public final class ProgressTracker {
         return member == null ? 0 : member.match();
     }
 
-    /** Whether a majority was heard of in this check-quorum round. */
+    /** Returns whether a quorum has been active in the current check-quorum period. */
     public boolean isQuorumActive() {
         var active = new HashMap<Long, Boolean>();
         for (var member : members) {
@@ -82,7 +82,7 @@ public final class ProgressTracker {
         votes.clear();
     }
 
-    /** Notes a vote; the first of a member counts. */
+    /** Records a vote. Only the first vote of each member counts. */
     public void recordVote(long id, boolean granted) {
         votes.putIfAbsent(id, granted);
     }
@@ -91,7 +91,7 @@ public final class ProgressTracker {
         return membership.voters().voteResult(votes);
     }
 
-    /** How many members voted this way, for the trace. */
+    /** Returns the number of granted or rejected votes, for logging. */
     public int countVotes(boolean granted) {
         int n = 0;
         for (var member : members) {

@@ -22,9 +22,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 
-/** Membership changes: what they lead to, what is refused, and how they are written. */
+/** Tests the results, validation and encoding of configuration changes. */
 public class ConfChangeTest {
-    /** A membership that commands change, each with a log that is one entry longer. */
+    /** A configuration under test. Each transcript command advances the last index by one. */
     public static final class Fixture {
         private final ProgressTracker tracker = new ProgressTracker(10, 0);
         private long lastIndex;
@@ -41,7 +41,10 @@ public class ConfChangeTest {
             tracker.switchTo(result);
         }
 
-        /** Commands: {@code simple}, {@code enter-joint autoleave=B}, {@code leave-joint}. */
+        /**
+         * Runs a transcript command: {@code simple}, {@code enter-joint autoleave=B} or {@code
+         * leave-joint}.
+         */
         public String run(Transcript.Command command) {
             var steps = steps(command.input());
             try {
@@ -172,7 +175,7 @@ public class ConfChangeTest {
                         default -> target.changer().leaveJoint();
                     });
         } catch (ConfChanger.InvalidChangeException e) {
-            // Refused changes leave no mark; what is checked is where the others lead.
+            // A rejected change has no effect; only the results of the others are checked.
         }
     }
 
@@ -189,7 +192,7 @@ public class ConfChangeTest {
         assertTrue(new ConfChange(auto, List.of(), new byte[0]).leavesJoint());
     }
 
-    // ------------------------------------------------------------ bytes
+    // ---- encoding
 
     @Test
     void confChangeMatchesProtobufEncoding() {
@@ -228,7 +231,7 @@ public class ConfChangeTest {
 
     @Test
     void unknownFieldsAreSkipped() {
-        // Field 9 as a varint, 10 as bytes, 11 and 12 fixed.
+        // Field 9 is a varint, 10 is length-delimited, and 11 and 12 have fixed sizes.
         var unknownFields =
                 HexFormat.of().parseHex("4805" + "520201ff" + "5d01020304" + "610102030405060708");
         var known =

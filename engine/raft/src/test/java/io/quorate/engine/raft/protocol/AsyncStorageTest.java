@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Random;
 
-/** A follower whose log and state work at their own pace while leaders come and go. */
+/** Tests a follower with asynchronous log and state machine storage across leader changes. */
 class AsyncStorageTest {
     private final MemoryLogStorage storage = new MemoryLogStorage();
     private final RawNode node = follower();
@@ -61,7 +61,7 @@ class AsyncStorageTest {
         }
     }
 
-    /** A change that adds learner 4 is handed out for apply. */
+    /** Returns the STORAGE_APPLY message of a change that adds learner 4. */
     private Message pendingConfChange() throws Exception {
         var change = TestGroup.change("l4");
         var entry = new Entry(2, 2, change.encoding(), ConfChangeCodec.encode(change));
@@ -82,7 +82,7 @@ class AsyncStorageTest {
         node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of())));
         var install = nextMessage(MessageType.STORAGE_APPEND);
 
-        // Learner 4 came with entry 2 and was gone by entry 50.
+        // Learner 4 was added by entry 2 and removed before entry 50.
         var change = ConfChangeCodec.decode(apply.entries().getFirst());
         assertEquals(List.of(4L), node.applyConfChange(change).learners());
         assertEquals(List.of(), node.status().conf().learners());
@@ -130,7 +130,7 @@ class AsyncStorageTest {
         assertEquals(RaftRole.CANDIDATE, node.status().softState().role());
     }
 
-    /** The storage of a member does its writes in order, but its leaders may change meanwhile. */
+    /** The ABA problem: writes complete in order, but the leader changes in the meantime. */
     @Test
     void rewrittenEntryIsStableOnlyAfterLastWrite() throws Exception {
         var before = new EntryId(1, 1);
@@ -140,12 +140,12 @@ class AsyncStorageTest {
         var first = nextMessage(MessageType.STORAGE_APPEND);
         node.step(MessageFactory.append(3, 2, 3, before, other, 1));
         var second = nextMessage(MessageType.STORAGE_APPEND);
-        // Leader of term 4 is the one of term 2 again, and commits what it made then.
+        // The leader of term 2 is re-elected in term 4 and commits its original entry.
         node.step(MessageFactory.append(3, 1, 4, before, original, 2));
         var third = nextMessage(MessageType.STORAGE_APPEND);
 
         store(first);
-        // The same entry, but the write of the other one is still to come.
+        // The entry is the same, but the conflicting write is still pending.
         assertEquals(1, node.raft.log.unstable().size());
         store(second);
         assertEquals(1, node.raft.log.unstable().size());

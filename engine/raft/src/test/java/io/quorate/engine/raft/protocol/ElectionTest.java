@@ -17,7 +17,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Raft §5.1, §5.2, §5.4.1, dissertation §3.10, §6.2 and §9.6. */
+/**
+ * Tests elections (Raft §5.1, §5.2, §5.4.1), leadership transfer (dissertation §3.10), check-quorum
+ * (§6.2) and pre-vote (§9.6).
+ */
 class ElectionTest {
     private static TestGroup withPreVote(int voters) {
         return new TestGroup(voters, config -> TestGroup.with(config, true, true, false));
@@ -79,7 +82,7 @@ class ElectionTest {
         assertEquals(RaftRole.CANDIDATE, group.get(1).role());
         assertEquals(RaftRole.CANDIDATE, group.get(2).role());
         group.heal();
-        // Member 3 votes for the first that asks, and for nobody else in this term.
+        // Member 3 votes for the first requester, and for no other in this term.
         var last = new EntryId(1, 1);
         for (long id : List.of(2L, 1L, 2L)) {
             group.deliver(
@@ -170,7 +173,7 @@ class ElectionTest {
         assertEquals(2, group.get(3).leader());
     }
 
-    // ------------------------------------------------------------ pre-vote (§9.6)
+    // ---- pre-vote (dissertation §9.6)
 
     @Test
     @Tag("RA-02")
@@ -213,7 +216,7 @@ class ElectionTest {
         assertTrue(group.get(1).hasLogged("became candidate at term 2"));
     }
 
-    // ------------------------------------------------------------ check-quorum (§6.2)
+    // ---- check-quorum (dissertation §6.2)
 
     @Test
     @Tag("RA-03")
@@ -247,7 +250,7 @@ class ElectionTest {
         group.stabilize();
         assertEquals(RaftRole.LEADER, group.get(1).role());
         assertTrue(group.get(2).hasLogged("lease is not expired"));
-        // The term of the stuck member reaches the leader with its next heartbeat.
+        // The response to the next heartbeat carries the stuck member's higher term to the leader.
         group.get(1).tick(1);
         group.stabilize();
         assertEquals(RaftRole.FOLLOWER, group.get(1).role());
@@ -265,7 +268,7 @@ class ElectionTest {
         assertEquals(3, group.get(2).leader());
     }
 
-    // ------------------------------------------------------------ transfer (§3.10)
+    // ---- leadership transfer (dissertation §3.10)
 
     @Test
     void transfersLeadershipToUpToDateMember() {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The messages that are spared, and where they must not be (ADR 28). */
+/** Tests which messages are omitted, and where they must not be (ADR 28). */
 class MessageReductionTest {
     private static final byte[] READ = {7};
 
@@ -104,7 +104,7 @@ class MessageReductionTest {
         for (long senderTerm : new long[] {0, term - 1, term + 1}) {
             group.deliver(MessageFactory.readIndex(1, 2, senderTerm, context));
         }
-        // Nor does a member that passes a request on vouch for its sender.
+        // A member that relays a request must not attach its own term.
         group.deliver(MessageFactory.readIndex(3, 2, term + 1, context));
         group.stabilize();
         assertEquals(List.of(), group.get(2).reads);

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** What voters decide: the commit index and the outcome of votes, in one half and in two. */
+/** Tests the commit index and vote results of simple and joint configurations. */
 public class QuorumTest {
     private static MajorityConfig majority(long... ids) {
         return new MajorityConfig(IdSet.of(ids));
@@ -86,12 +86,12 @@ public class QuorumTest {
         }
     }
 
-    // ------------------------------------------------------------ transcripts
+    // ---- transcripts
 
     /**
-     * Commands: {@code committed cfg=(..) cfgj=(..)|zero idx=(..)} and {@code vote cfg=(..)
-     * cfgj=(..) votes=(y n _)}; an underscore stands for a voter nothing was heard of, and voters
-     * count in the order in which they appear first.
+     * Runs a transcript command: {@code committed cfg=(..) cfgj=(..)|zero idx=(..)} or {@code vote
+     * cfg=(..) cfgj=(..) votes=(y n _)}. An underscore denotes a voter that has not responded.
+     * Values are assigned to the voters in order of first appearance.
      */
     public static String run(Transcript.Command command) {
         var first = ids(command.values("cfg"));
@@ -137,7 +137,7 @@ public class QuorumTest {
         return result.name().charAt(0) + result.name().substring(1).toLowerCase();
     }
 
-    /** A bar per voter, as long as there are voters behind it. */
+    /** Draws one bar per voter, whose length is the number of voters with a lower index. */
     private static String chart(IdSet voters, Map<Long, Long> acknowledged) {
         int n = voters.size();
         if (n == 0) return "<empty majority quorum>";

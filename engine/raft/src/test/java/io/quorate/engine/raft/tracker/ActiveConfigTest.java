@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** Raft §6, dissertation §4: changing who belongs to the group, while it runs. */
+/** Tests membership changes in a running group (Raft §6, dissertation §4). */
 class ActiveConfigTest {
     private static ConfState conf(List<Long> voters, List<Long> learners) {
         return new ConfState(voters, learners, List.of(), List.of(), false);
@@ -46,7 +46,7 @@ class ActiveConfigTest {
         change(group, 1, "l2");
         assertEquals(conf(List.of(1L), List.of(2L)), group.get(2).status().conf());
         assertEquals(List.of("before"), group.get(2).applied);
-        // A learner does not count: its silence delays nothing.
+        // A learner is not part of the quorum, so isolating it delays nothing.
         group.isolate(2);
         group.get(1).propose("alone");
         group.stabilize();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Raft §5.3, §5.4.2 and §7, and how much a leader sends at once. */
+/** Tests log replication (Raft §5.3, §5.4.2), snapshots (§7) and flow control. */
 class ReplicationTest {
     private static TestGroup smallWindow(long maxMessageBytes, int maxInflight) {
         return new TestGroup(
@@ -81,7 +81,7 @@ class ReplicationTest {
 
     @Test
     void entriesOfOlderTermCommitOnlyWithEntryOfCurrentTerm() throws Exception {
-        // Figure 8: an entry of term 2 stands on a minority when its leader is replaced.
+        // Figure 8: an entry of term 2 is on a minority when its leader is replaced.
         var group = new TestGroup(5);
         group.elect(1);
         group.isolate(1, 2);
@@ -89,7 +89,7 @@ class ReplicationTest {
         group.stabilize();
         long old = group.get(1).storage.lastIndex();
         group.heal();
-        // The first entry of the new term reaches nobody, but the old one reaches a majority.
+        // The old entry reaches a majority, but the first entry of the new term is dropped.
         group.dropIf(message -> message.entries().stream().anyMatch(e -> e.data().length == 0));
         var leader = group.elect(2);
         var entry = leader.storage.entries(old, old + 1, 0);
@@ -138,7 +138,7 @@ class ReplicationTest {
         group.get(1).tick(1);
         group.stabilize();
         long last = group.get(3).storage.lastIndex();
-        // An append of the same term that ends earlier, delivered once more.
+        // Redeliver an earlier append of the same term.
         long term = group.get(1).term();
         var late =
                 MessageFactory.append(3, 1, term, new EntryId(term, last - 1), List.of(), last - 1);
@@ -159,7 +159,7 @@ class ReplicationTest {
         group.elect(2);
         propose(group.get(2), 5);
         group.stabilize();
-        // An append that ends where the logs part, from a leader that has committed more.
+        // An append that ends where the logs diverge, from a leader with a higher commit index.
         var end = new EntryId(2, common);
         long commit = group.get(2).commit();
         group.heal();
@@ -185,7 +185,7 @@ class ReplicationTest {
                 group.get(1).logLines.stream()
                         .filter(line -> line.contains("rejected MsgApp"))
                         .count();
-        assertTrue(rejections <= 3, rejections + " refusals");
+        assertTrue(rejections <= 3, rejections + " rejections");
         assertEquals(payloads(200), group.get(1).applied);
     }
 
@@ -275,10 +275,10 @@ class ReplicationTest {
                         config.random(),
                         RaftLogger.NONE);
         var rejected = assertThrows(IllegalStateException.class, () -> new RawNode(broken));
-        assertTrue(rejected.getMessage().contains("do not belong together"));
+        assertTrue(rejected.getMessage().contains("do not match"));
     }
 
-    // ------------------------------------------------------------ flow control
+    // ---- flow control
 
     @Test
     @Tag("RA-05")
@@ -353,9 +353,9 @@ class ReplicationTest {
         assertFalse(bytes.isFull());
     }
 
-    // ------------------------------------------------------------ snapshots (§7)
+    // ---- snapshots (Raft §7)
 
-    /** Member 3 missed what member 1 has compacted away. */
+    /** Returns a group in which member 3 lacks entries that the leader has compacted. */
     private static TestGroup groupWithCompactedLeader() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
@@ -413,7 +413,7 @@ class ReplicationTest {
     void snapshotCoveredByLogOnlyAdvancesCommit() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        // Member 3 gets the entries, but not the news that they are committed.
+        // Member 3 receives the entries, but not the new commit index.
         group.dropIf(m -> m.to() == 3 && m.commit() > 2);
         propose(group.get(1), 2);
         group.stabilize();

@@ -12,24 +12,21 @@ import io.quorate.spi.storage.LogIdentity;
 import java.time.Duration;
 import java.util.Optional;
 
-/** How a member without data comes to its cluster: founds it with others, or joins it. */
+/** Decides whether a member without data bootstraps a new cluster or joins a running one. */
 public final class ClusterJoiner {
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
 
-    /**
-     * A member that founds a cluster does not wait long for others that are most likely not there
-     * yet.
-     */
+    /** Short, because the other members of a new cluster are usually not running yet. */
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);
 
     private ClusterJoiner() {}
 
     /**
-     * The running cluster that a new member joins; empty when it founds one.
+     * Returns the running cluster to join, or empty if the member bootstraps a new one.
      *
-     * @param cluster that the configuration names
-     * @param stored the identity that an interrupted first start has left in the log, if any
-     * @throws ConfigException when that cluster is not as the configuration says (EX-06, EX-07)
+     * @param cluster the configured initial membership
+     * @param stored the identity that an interrupted first start left in the log, if any
+     * @throws ConfigException if the running cluster does not match the configuration
      */
     public static Optional<ExistingCluster> findRunningCluster(
             ServerConfig config,

@@ -20,19 +20,23 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Asks members of a cluster what the cluster is, before this member is one of it (PE-01). */
+/**
+ * Fetches the ID and members of a running cluster from its peers, before this member has joined.
+ */
 final class ClusterProbe {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** Includes this member's own work, which is slow while its JVM is starting. */
+    /** Includes local processing time, which is long while the JVM is starting. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private final Duration timeout;
     private final Optional<TlsContexts> tls;
 
     /**
-     * @param timeout for a connection and for each answer
-     * @param tls keys and trust for peers with https URLs
+     * Creates a probe.
+     *
+     * @param timeout the connect and read timeout
+     * @param tls the TLS contexts for peers with https URLs
      */
     ClusterProbe(Duration timeout, Optional<TlsContexts> tls) {
         this.timeout = timeout;
@@ -40,9 +44,9 @@ final class ClusterProbe {
     }
 
     /**
-     * The cluster as the first of these peers that answers knows it; empty when none does.
+     * Returns the cluster as reported by the first peer that responds, or empty if none does.
      *
-     * @param warn whether a peer that does not answer is worth a warning
+     * @param warn whether to log an unreachable peer as a warning rather than at debug level
      */
     Optional<ExistingCluster> fetch(List<MemberUrl> peers, boolean warn) {
         for (MemberUrl peer : peers) {
@@ -78,7 +82,8 @@ final class ClusterProbe {
             }
             String cluster =
                     response.header("X-Etcd-Cluster-ID")
-                            .orElseThrow(() -> new IOException("the answer names no cluster"));
+                            .orElseThrow(() ->
+                                    new IOException("response has no X-Etcd-Cluster-ID header"));
             List<Member> members = MemberJson.readList(response.body());
             return new ExistingCluster(Long.parseUnsignedLong(cluster, 16), members);
         }

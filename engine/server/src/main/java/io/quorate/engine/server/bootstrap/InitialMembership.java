@@ -16,18 +16,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * The members a new cluster starts with, as a discovery found them and as this server understands
- * their URLs.
- */
+/** The initial members of a new cluster, as returned by discovery, with their peer URLs parsed. */
 public final class InitialMembership {
     private final TreeMap<String, List<MemberUrl>> members;
     private final String token;
 
-    /** Name of this member in {@code members}. */
+    /** The name of this member in {@code members}. */
     private final String self;
 
-    /** Whether that is its own. A discovery that has made it up has found the member's URLs. */
+    /**
+     * Whether {@code self} is the configured name. If discovery generated the name, it has already
+     * matched the member's URLs.
+     */
     private final boolean selfIsConfiguredName;
 
     private InitialMembership(
@@ -42,8 +42,10 @@ public final class InitialMembership {
     }
 
     /**
-     * @param name of this member
-     * @throws ConfigException for a URL that is none
+     * Parses the result of a discovery.
+     *
+     * @param name the configured name of this member
+     * @throws ConfigException if a URL is invalid
      */
     public static InitialMembership of(InitialCluster discovered, String name) {
         TreeMap<String, List<MemberUrl>> members = new TreeMap<>();
@@ -53,14 +55,14 @@ public final class InitialMembership {
         return new InitialMembership(members, discovered.token(), self, selfIsConfiguredName);
     }
 
-    /** A cluster of one. */
+    /** Returns a single-member cluster. */
     static InitialMembership of(String name, List<MemberUrl> urls, String token) {
         TreeMap<String, List<MemberUrl>> members = new TreeMap<>();
         members.put(name, urls);
         return new InitialMembership(members, token, name, true);
     }
 
-    /** Tells it from other clusters with the same members. */
+    /** Returns the token that distinguishes clusters with the same members. */
     public String token() {
         return token;
     }
@@ -87,19 +89,19 @@ public final class InitialMembership {
         return members.size();
     }
 
-    /** Peer URLs by member name, as text. */
+    /** Returns the peer URLs by member name. */
     public Map<String, List<String>> urls() {
         TreeMap<String, List<String>> urls = new TreeMap<>();
         members.forEach((name, list) -> urls.put(name, MemberUrl.toStrings(list)));
         return urls;
     }
 
-    /** Peer URLs of this member, as the others know them. */
+    /** Returns this member's peer URLs as the other members know them. */
     public List<String> localPeerUrls() {
         return MemberUrl.toStrings(members.get(self));
     }
 
-    /** Peer URLs of all but this member, ascending. */
+    /** Returns the peer URLs of all other members, sorted. */
     List<MemberUrl> remotePeerUrls() {
         List<MemberUrl> others = new ArrayList<>();
         members.forEach((member, list) -> {
@@ -109,7 +111,9 @@ public final class InitialMembership {
         return others;
     }
 
-    /** Whether two sets of URLs mean the same addresses, by text or after names are resolved. */
+    /**
+     * Returns whether two sets of URLs are equal, either literally or after resolving host names.
+     */
     static boolean isSameUrlSet(List<String> first, List<String> second) {
         TreeSet<String> left = new TreeSet<>(first);
         TreeSet<String> right = new TreeSet<>(second);
@@ -117,9 +121,11 @@ public final class InitialMembership {
     }
 
     /**
-     * Refuses a cluster that does not fit this member (EX-04, EX-05, EX-09).
+     * Checks that the cluster contains this member with its advertised URLs, and has no duplicate
+     * URLs.
      *
-     * @param advertised the member's own peer URLs
+     * @param advertised this member's advertised peer URLs
+     * @throws ConfigException with etcd's message otherwise
      */
     public void validate(List<MemberUrl> advertised) {
         List<MemberUrl> listed = members.get(self);
@@ -142,7 +148,10 @@ public final class InitialMembership {
         }
     }
 
-    /** The two sets must be the same, as text or after their host names are resolved. */
+    /**
+     * Requires the listed and advertised URLs to be equal, either literally or after resolving host
+     * names.
+     */
     private static void checkAdvertised(String name, List<String> listed, List<String> advertised) {
         TreeSet<String> listedUrls = new TreeSet<>(listed);
         TreeSet<String> advertisedUrls = new TreeSet<>(advertised);
@@ -173,7 +182,7 @@ public final class InitialMembership {
                         + pairs(name, listedUrls));
     }
 
-    /** Why the sets are not equal, as etcd puts it: their sizes, or the first pair that differs. */
+    /** Describes a mismatch as etcd does: by the set sizes, or by the first differing pair. */
     private static String difference(
             Set<String> advertised,
             TreeSet<String> resolvedAdvertised,
@@ -196,7 +205,7 @@ public final class InitialMembership {
         return "[\"" + String.join("\" \"", texts) + "\"]";
     }
 
-    /** Host names become addresses, but for {@code localhost}, which stays what it is. */
+    /** Replaces host names with addresses, except for {@code localhost}. */
     private static TreeSet<String> resolved(Set<String> texts) {
         TreeSet<String> resolved = new TreeSet<>();
         for (String text : texts) {

@@ -18,18 +18,18 @@ import io.quorate.spi.plugin.Settings;
 
 import java.util.List;
 
-/** Asks a plugin for the members that found the cluster together with this one. */
+/** Resolves the initial cluster membership with the configured discovery plugin. */
 public final class MembershipDiscovery {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     private MembershipDiscovery() {}
 
     /**
-     * The members to begin with; a data directory that has been used knows them by itself, and
-     * nobody is asked.
+     * Returns the initial membership. Discovery is skipped for an initialized data directory, which
+     * already contains the membership.
      *
      * @param isNew whether the data directory is new
-     * @throws ConfigException when nothing is found, or nothing that fits this member
+     * @throws ConfigException if discovery fails or its result does not match this member
      */
     public static InitialMembership find(
             ServerConfig config, PluginRegistry plugins, boolean isNew) {
@@ -57,7 +57,7 @@ public final class MembershipDiscovery {
                     PluginCalls.run(
                             "discovery",
                             discovery,
-                            "find the members to begin with",
+                            "resolve the initial cluster",
                             () -> discovery.discover(env));
             InitialMembership cluster = InitialMembership.of(discovered, config.name());
             cluster.validate(peerUrls);
@@ -67,7 +67,7 @@ public final class MembershipDiscovery {
         }
     }
 
-    /** What a discovery gets from the server. */
+    /** The environment passed to a discovery plugin. */
     private record Env(String name, List<String> peerUrls, String token, Settings settings)
             implements DiscoveryEnv {
         @Override

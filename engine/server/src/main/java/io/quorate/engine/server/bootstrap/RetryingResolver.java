@@ -12,8 +12,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Addresses of host names (CS-04). A name service often learns of a host only after its processes
- * have begun to start, so a name that is not known is asked for again, for half a minute.
+ * Resolves host names, retrying for up to 30 seconds, because DNS records often appear only after a
+ * host's processes have started.
  */
 final class RetryingResolver {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -26,7 +26,7 @@ final class RetryingResolver {
                     System::nanoTime,
                     LockSupport::parkNanos);
 
-    /** A name service. */
+    /** A single DNS lookup. */
     interface Lookup {
         String address(String name) throws UnknownHostException;
     }
@@ -36,7 +36,9 @@ final class RetryingResolver {
     private final LongConsumer sleep;
 
     /**
-     * @param sleep lets so many nanoseconds pass
+     * Creates a resolver.
+     *
+     * @param sleep blocks for the given number of nanoseconds
      */
     RetryingResolver(Lookup lookup, LongSupplier nanoTime, LongConsumer sleep) {
         this.lookup = lookup;
@@ -44,7 +46,10 @@ final class RetryingResolver {
         this.sleep = sleep;
     }
 
-    /** An address of the host; the name itself when there is none in all that time. */
+    /**
+     * Returns an address of the host, or the name itself if it cannot be resolved before the
+     * timeout.
+     */
     String address(String name) {
         long deadline = nanoTime.getAsLong() + TIMEOUT_NANOS;
         while (true) {

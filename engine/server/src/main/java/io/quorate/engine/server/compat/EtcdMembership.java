@@ -21,11 +21,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What etcd knows of its cluster. A snapshot has it twice: in buckets, which 3.6 and later go by,
- * and in files of the v2 store, which 3.5 goes by.
+ * The cluster membership and version in an etcd snapshot. A snapshot stores them twice: in bbolt
+ * buckets, which etcd 3.6 and later read, and in the v2 store, which etcd 3.5 reads.
  *
- * @param removed ids of former members, in hex
- * @param version of the cluster; empty before it is agreed on
+ * @param removed the hexadecimal IDs of removed members
+ * @param version the cluster version; empty until it is decided
  */
 record EtcdMembership(List<Member> members, List<String> removed, String version) {
     private static final String MEMBERS = "/0/members/";
@@ -81,7 +81,7 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
         return EtcdReleaseLine.of(version);
     }
 
-    /** Whether raft has the same voters and learners, and no others. */
+    /** Returns whether a Raft configuration has exactly the same voters and learners. */
     boolean matches(ConfState raft) {
         return ids(false).equals(Set.copyOf(raft.voters()))
                 && ids(true).equals(Set.copyOf(raft.learners()));
@@ -94,7 +94,7 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
                 .collect(Collectors.toSet());
     }
 
-    /** The files of the v2 store, by their paths. */
+    /** Returns the v2 store entries, by path. */
     SortedMap<String, String> toV2Files() {
         SortedMap<String, String> files = new TreeMap<>();
         for (Member member : members) {
@@ -120,9 +120,9 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
     }
 
     /**
-     * The rows of the three buckets, each in order.
+     * Returns the sorted contents of the three membership buckets.
      *
-     * @param buckets have the downgrade, of which the v2 store knows nothing
+     * @param buckets supplies the downgrade record, which the v2 store does not contain
      */
     Map<Keyspace, Map<byte[], byte[]>> toBuckets(ReadView buckets) {
         Map<byte[], byte[]> currentMembers = new TreeMap<>(Arrays::compareUnsigned);

@@ -28,11 +28,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Snapshots as members of etcd send them to each other: the v2 store as JSON in raft's message, and
- * a bbolt file behind it.
+ * The snapshot format that etcd members exchange: the v2 store as JSON in the Raft message,
+ * followed by a bbolt file.
  *
- * <p>Up to 3.5 the keys of the v2 API are in the JSON. Later releases want none there, so those of
- * a cluster that was ours travel in two more buckets, which etcd keeps and hands on untouched.
+ * <p>Up to etcd 3.5, the JSON includes the v2 keys. Later releases reject v2 keys there, so those
+ * of a former Quorate cluster travel in two additional buckets, which etcd stores and forwards
+ * unchanged.
  */
 public final class EtcdSnapshotFormat implements SnapshotFormat {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -40,7 +41,9 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
     private final Path incoming;
 
     /**
-     * @param incoming where a file lies while it is read, for its pages come in no useful order
+     * Creates the format.
+     *
+     * @param incoming the temporary file for a received snapshot, whose pages need random access
      */
     public EtcdSnapshotFormat(Path incoming) {
         this.incoming = incoming;
@@ -84,7 +87,7 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
                 install(snapshot, file, installer);
             }
         } catch (IllegalArgumentException e) {
-            throw new IOException("the snapshot is none of etcd 3.5 to 3.7: " + e.getMessage(), e);
+            throw new IOException("not a valid snapshot of etcd 3.5 to 3.7: " + e.getMessage(), e);
         } finally {
             Files.deleteIfExists(incoming);
         }
@@ -111,20 +114,20 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
             throws IOException {
         if (cluster.generation() == EtcdReleaseLine.LATER) {
             throw new IOException(
-                    "the snapshot is of a cluster of version %s, which release %s does not know; upgrade this member first"
+                    "snapshot has cluster version %s, which release %s does not support; upgrade this member first"
                             .formatted(cluster.version(), ServerVersion.ETCD));
         }
-        // The entries between would be applied twice. A file may be behind: by entries that wrote
-        // nothing.
+        // If the file were ahead, the entries in between would be applied twice. It may lag by
+        // entries that wrote nothing.
         if (fileIndex > snapshot.index()) {
             throw new IOException(
-                    "the snapshot of index %d came with a file of index %d; the leader will send another"
+                    "snapshot at index %d has a database file at the later index %d; the leader will send a new snapshot"
                             .formatted(snapshot.index(), fileIndex));
         }
-        // After a restart this member would count its majority by the records.
+        // After a restart, this member would compute its quorum from the stored membership.
         if (!cluster.matches(snapshot.conf())) {
             throw new IOException(
-                    "the snapshot lists the members %s, but its sender's Raft has %s; move the lead to another member"
+                    "snapshot lists the members %s, but the sender's Raft configuration is %s; transfer leadership to another member"
                             .formatted(cluster.members(), snapshot.conf()));
         }
     }

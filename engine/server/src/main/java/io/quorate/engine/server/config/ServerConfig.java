@@ -25,16 +25,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Everything a member is told when it starts. Immutable, and valid in itself: the constructors
- * refuse what can be refused without looking at the machine or at the data directory.
+ * The complete configuration of a member. Immutable. The constructors perform all validation that
+ * needs no access to the host or the data directory.
  *
- * @param name of the member (FL-01)
- * @param dataDir everything of the member lies below it (FL-02)
- * @param walDir directory of the Raft log when it has a disk of its own (FL-03)
- * @param maintenance quota, compaction by itself and corruption checks (FL-14, FL-53, FL-54, FL-92
- *     to FL-94, FL-97)
- * @param policies what holds for the calls of clients
- * @param features shown in the metrics; what they change stands in the other parts
+ * @param name the member name ({@code --name})
+ * @param dataDir the data directory ({@code --data-dir})
+ * @param walDir a separate directory for the Raft log ({@code --wal-dir})
+ * @param maintenance the storage quota, auto-compaction and corruption checks
+ * @param policies audit logging and rate limits
+ * @param features the feature gates, only for export as metrics; their effects are configured in
+ *     the other components
  */
 public record ServerConfig(
         String name,
@@ -57,7 +57,10 @@ public record ServerConfig(
         features = List.copyOf(features);
     }
 
-    /** A member that any browser and any host name may call. */
+    /**
+     * Creates a configuration with default HTTP, auth and host settings, and without TLS, auditing
+     * or rate limits.
+     */
     public ServerConfig(
             String name,
             Path dataDir,
@@ -88,7 +91,9 @@ public record ServerConfig(
                 List.of());
     }
 
-    /** A member with etcd's defaults for its upkeep and for all that concerns other members. */
+    /**
+     * Creates a configuration that also uses etcd's defaults for maintenance and cluster settings.
+     */
     public ServerConfig(
             String name,
             Path dataDir,
@@ -111,7 +116,7 @@ public record ServerConfig(
                 Cluster.DEFAULT);
     }
 
-    /** Where the state and the log of the member lie. */
+    /** Returns the directory that contains the member's state and, by default, its log. */
     public Path memberDir() {
         return dataDir.resolve("member");
     }
@@ -124,21 +129,21 @@ public record ServerConfig(
         return stateDir(dataDir);
     }
 
-    /** Where the log lies in a data directory. */
+    /** Returns the default log directory within a data directory. */
     public static Path logDir(Path dataDir) {
         return dataDir.resolve("member").resolve("log");
     }
 
-    /** Where the state lies in a data directory. */
+    /** Returns the state directory within a data directory. */
     public static Path stateDir(Path dataDir) {
         return dataDir.resolve("member").resolve("state");
     }
 
     /**
-     * How users are told apart.
+     * Authentication settings.
      *
-     * @param tokens what they get for their password (FL-76, FL-78)
-     * @param bcryptCost strength of the hashes of passwords (FL-77)
+     * @param tokens the type of token issued at login ({@code --auth-token})
+     * @param bcryptCost the cost factor for password hashes ({@code --bcrypt-cost})
      */
     public record Auth(TokenConfig tokens, int bcryptCost) {
         /** etcd's defaults. */
@@ -147,12 +152,12 @@ public record ServerConfig(
     }
 
     /**
-     * What the member asks of the machine it runs on.
+     * Operating-system options.
      *
-     * @param reusePort whether other processes may listen on the same ports (FL-24)
-     * @param lockMemory whether its memory must not be swapped (FL-13)
-     * @param defragThresholdMegabytes disk space, in MiB, that must be won for a defragmentation at
-     *     the start; 0 for none (FL-98)
+     * @param reusePort whether to set {@code SO_REUSEPORT} on the listeners
+     * @param lockMemory whether to lock the process's memory to prevent swapping
+     * @param defragThresholdMegabytes the reclaimable disk space, in MiB, at which the state is
+     *     defragmented at start-up; 0 to disable
      */
     public record HostOptions(
             boolean reusePort, boolean lockMemory, long defragThresholdMegabytes) {
@@ -161,12 +166,12 @@ public record ServerConfig(
     }
 
     /**
-     * What holds for all calls of clients.
+     * The policies for all client requests.
      *
-     * @param limits on what some of them may do
+     * @param limits the rate and concurrency limits
      */
     public record Policies(Audit audit, List<RequestLimit> limits) {
-        /** Nobody is told, and nobody is limited. */
+        /** No auditing and no limits. */
         public static final Policies DEFAULT = new Policies(Audit.NONE, List.of());
 
         public Policies {
@@ -175,13 +180,13 @@ public record ServerConfig(
     }
 
     /**
-     * Listeners that are told of calls.
+     * Audit logging settings.
      *
-     * @param auditAll whether of all; else of those that change something, and of the refused
-     * @param file of the audit log; empty for none
-     * @param rotation of that file
-     * @param plugin that is told too; empty for none
-     * @param settings of that plugin
+     * @param auditAll whether to audit all requests, rather than only writes and denied requests
+     * @param file the audit log file, if any
+     * @param rotation the rotation policy of that file
+     * @param plugin the name of an audit plugin, if any
+     * @param settings the settings of that plugin
      */
     public record Audit(
             boolean auditAll,
@@ -189,7 +194,7 @@ public record ServerConfig(
             RotatingFile.RotationConfig rotation,
             Optional<String> plugin,
             Map<String, String> settings) {
-        /** Nobody. */
+        /** Auditing disabled. */
         public static final Audit NONE =
                 new Audit(
                         false,
@@ -202,7 +207,7 @@ public record ServerConfig(
             settings = Map.copyOf(settings);
         }
 
-        /** Without the values of settings, for there may be passwords among them. */
+        /** Omits the setting values, which may contain passwords. */
         @Override
         public String toString() {
             return "Audit[all=%s, file=%s, plugin=%s, settings=%s]"
@@ -211,16 +216,16 @@ public record ServerConfig(
     }
 
     /**
-     * The callers that plain HTTP is open to, and the calls.
+     * Settings of the HTTP endpoints on the client listeners.
      *
-     * @param corsOrigins origins that browsers may call from; {@code *} for all. If empty, other
-     *     origins can only read the monitoring endpoints
-     * @param hostWhitelist names that requests may have in their Host header; {@code *} for all
-     *     (FL-74)
-     * @param gateway whether the API is served as JSON (GW-01)
-     * @param extensions what else is served, such as the v2 API (FX-01)
-     * @param registry for members of new clusters, where there is one (DS-10)
-     * @param commandLine what /debug/vars shows to anybody, so without secrets
+     * @param corsOrigins the allowed CORS origins; {@code *} allows all. If empty, other origins
+     *     can only read the monitoring endpoints
+     * @param hostWhitelist the names allowed in the Host header; {@code *} allows all
+     * @param gateway whether to serve the v3 API as JSON
+     * @param extensions the optional HTTP APIs, such as the v2 API
+     * @param registry the discovery registry to serve, if any
+     * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
+     *     redacted
      */
     public record Http(
             Set<String> corsOrigins,
@@ -244,7 +249,7 @@ public record ServerConfig(
             commandLine = List.copyOf(commandLine);
         }
 
-        /** For a member without a command line. */
+        /** Creates the settings for a member that has no command line. */
         public Http(
                 Set<String> corsOrigins,
                 Set<String> hostWhitelist,
@@ -256,15 +261,14 @@ public record ServerConfig(
     }
 
     /**
-     * The parts of plain HTTP that a build may be without.
+     * The selection of optional HTTP extensions.
      *
-     * @param enabled by name, true for one that must be there and false for one that is not served;
-     *     the others are served if they are installed
-     * @param changedFlags what they may show of the configuration: the flags that differ from their
-     *     default, without secrets
+     * @param enabled by extension name, true to require an extension and false to disable it;
+     *     unlisted extensions are served if installed
+     * @param changedFlags the non-default flags, with secrets redacted, for extensions to display
      */
     public record Extensions(Map<String, Boolean> enabled, Map<String, String> changedFlags) {
-        /** All that are there. */
+        /** Serves all installed extensions. */
         public static final Extensions INSTALLED = new Extensions(Map.of(), Map.of());
 
         public Extensions {
@@ -274,11 +278,10 @@ public record ServerConfig(
     }
 
     /**
-     * A registry where members of new clusters meet.
+     * A discovery registry for bootstrapping other clusters.
      *
-     * @param path where it stands on the client addresses, {@code /} or one such as {@code
-     *     /discovery}
-     * @param url of it that clients are told; empty for the one that they ask by
+     * @param path its path on the client listeners, such as {@code /} or {@code /discovery}
+     * @param url its public URL; empty to derive it from each request
      */
     public record DiscoveryRegistry(String path, String url, TokenLimits limits) {
         public DiscoveryRegistry {
@@ -290,14 +293,15 @@ public record ServerConfig(
     }
 
     /**
-     * Encryption of the client and of the peer addresses whose URLs ask for it.
+     * TLS settings, used by the client and peer URLs that have a secure scheme.
      *
-     * @param client keys of the client addresses (FL-56 to FL-61)
-     * @param clientAuto whether the member makes them when there are none (FL-62)
-     * @param peer keys of the peer addresses (FL-63 to FL-68, FL-70, FL-95)
-     * @param peerAuto whether the member makes them when there are none (FL-69)
-     * @param selfSignedYears how long keys that it makes are valid (FL-71)
-     * @param tlsPolicy versions and cipher suites of both (FL-72, FL-75)
+     * @param client the certificates for client connections
+     * @param clientAuto whether to generate a self-signed client-facing certificate if none is
+     *     configured
+     * @param peer the certificates for peer connections
+     * @param peerAuto whether to generate a self-signed peer certificate if none is configured
+     * @param selfSignedYears the validity of generated certificates
+     * @param tlsPolicy the protocol versions and cipher suites for both
      */
     public record Security(
             TlsConfig client,
@@ -306,27 +310,28 @@ public record ServerConfig(
             boolean peerAuto,
             long selfSignedYears,
             TlsPolicy tlsPolicy) {
-        /** No encryption; etcd's defaults. */
+        /** No TLS, as in etcd's defaults. */
         public static final Security NONE =
                 new Security(TlsConfig.NONE, false, TlsConfig.NONE, false, 1, TlsPolicy.DEFAULT);
     }
 
     /**
-     * A feature gate as the metrics show it (FL-100).
+     * A feature gate, as exported in the metrics.
      *
-     * @param stage ALPHA or BETA
+     * @param stage {@code ALPHA} or {@code BETA}
      */
     public record Feature(String name, String stage, boolean enabled) {}
 
     /**
-     * URLs to bind and to tell others (FL-08 to FL-10, FL-32, FL-36, FL-81).
+     * The listen and advertised URLs.
      *
-     * @param listenPeer at least one, bound to an IP address or {@code localhost}
-     * @param listenClient likewise, or sockets of the file system
-     * @param listenClientHttp for HTTP alone; where there are any, the others have gRPC alone
+     * @param listenPeer at least one URL, with an IP address or {@code localhost}
+     * @param listenClient likewise, or Unix domain sockets
+     * @param listenClientHttp HTTP-only listeners; if there are any, {@code listenClient} serves
+     *     only gRPC
      * @param listenMetrics may be empty
-     * @param advertisePeer host names are allowed
-     * @param advertiseClient host names are allowed; may be empty
+     * @param advertisePeer may use host names
+     * @param advertiseClient may use host names; may be empty
      */
     public record Addresses(
             List<MemberUrl> listenPeer,
@@ -361,7 +366,7 @@ public record ServerConfig(
                             + " \"unix:/path/to/socket\" or \"unixs:/path/to/socket\"");
         }
 
-        /** gRPC and HTTP on the same ports. */
+        /** Creates addresses on which gRPC and HTTP share the client listeners. */
         public Addresses(
                 List<MemberUrl> listenPeer,
                 List<MemberUrl> listenClient,
@@ -377,12 +382,12 @@ public record ServerConfig(
                     advertiseClient);
         }
 
-        /** Those for clients, be it for gRPC, HTTP or both. */
+        /** Returns the URLs of all client listeners, whether gRPC, HTTP or both. */
         public List<MemberUrl> allClientListenUrls() {
             return Stream.concat(listenClient.stream(), listenClientHttp.stream()).toList();
         }
 
-        /** Refuses names, because the address that they stand for may change (CF-08). */
+        /** Rejects host names, because the address that they resolve to may change. */
         private static void requireBindable(List<MemberUrl> urls) {
             for (MemberUrl url : urls) {
                 if (url.isUnixSocket() || url.host().equals("localhost") || isAddress(url.host())) {
@@ -416,16 +421,17 @@ public record ServerConfig(
     }
 
     /**
-     * How a new data directory comes to its cluster; not read for one that has been used.
+     * How a member with a new data directory finds its cluster. Ignored once the directory is
+     * initialized.
      *
-     * @param discovery name of the plugin that finds the members to begin with
-     * @param settings of that plugin
-     * @param existing whether the cluster runs already (FL-34)
-     * @param token FL-35
+     * @param discovery the name of the discovery plugin
+     * @param settings the settings of that plugin
+     * @param existing whether to join a running cluster ({@code --initial-cluster-state})
+     * @param token the cluster token ({@code --initial-cluster-token})
      */
     public record Bootstrap(
             String discovery, Map<String, String> settings, boolean existing, String token) {
-        /** The plugin for members that the configuration lists. */
+        /** The discovery plugin for a static member list. */
         public static final String STATIC = "static";
 
         private static final String INITIAL_CLUSTER_SETTING = "initial-cluster";
@@ -435,22 +441,22 @@ public record ServerConfig(
         }
 
         /**
-         * Members that are listed.
+         * Creates a bootstrap from a static member list.
          *
-         * @param initialCluster {@code name=url} pairs separated by commas (FL-33)
+         * @param initialCluster comma-separated {@code name=url} pairs ({@code --initial-cluster})
          */
         public Bootstrap(String initialCluster, boolean existing, String token) {
             this(STATIC, Map.of(INITIAL_CLUSTER_SETTING, initialCluster), existing, token);
         }
 
-        /** The members, where they are listed; else empty. */
+        /** Returns the static member list, or an empty string for other discovery plugins. */
         public String initialCluster() {
             return discovery.equals(STATIC)
                     ? settings.getOrDefault(INITIAL_CLUSTER_SETTING, "")
                     : "";
         }
 
-        /** Without the values of settings, for there may be passwords among them. */
+        /** Omits the setting values, which may contain passwords. */
         @Override
         public String toString() {
             return "Bootstrap[discovery=%s, settings=%s, existing=%s, token=%s]"
@@ -459,11 +465,15 @@ public record ServerConfig(
     }
 
     /**
-     * @param snapshotCount applied entries between two checkpoints of the state (FL-04)
-     * @param catchUpEntries entries kept behind a checkpoint (FL-99)
-     * @param heartbeat FL-05, positive
-     * @param election FL-06, from five heartbeats to 50 s
-     * @param preVote FL-52
+     * Raft settings.
+     *
+     * @param snapshotCount the number of applied entries between checkpoints of the state
+     * @param catchUpEntries the number of log entries retained before a checkpoint for slow
+     *     followers
+     * @param heartbeat the heartbeat interval; must be positive
+     * @param election the election timeout, from five heartbeat intervals to 50 seconds
+     * @param preVote whether to use pre-vote
+     * @param leaseCheckpoint whether the {@code LeaseCheckpoint} feature gate is enabled
      */
     public record Raft(
             long snapshotCount,
@@ -504,7 +514,7 @@ public record ServerConfig(
             }
         }
 
-        /** Heartbeats that go by without a leader before an election. */
+        /** Returns the election timeout in heartbeat intervals. */
         public int electionTicks() {
             return (int) (election.toMillis() / heartbeat.toMillis());
         }
@@ -516,16 +526,16 @@ public record ServerConfig(
     }
 
     /**
-     * How the member lives with others.
+     * Peer transport and membership settings.
      *
-     * @param transport name of the plugin that carries messages between members
-     * @param settings of that plugin
-     * @param strictReconfigCheck whether membership changes that endanger the quorum are refused
-     *     (FL-51)
-     * @param maxLearners FL-98
-     * @param forceNewCluster whether to go on alone with the data that is there (FL-101)
-     * @param electionTickAdvance whether the first wait for a leader is shortened once the others
-     *     are reached (FL-07)
+     * @param transport the name of the transport plugin
+     * @param settings the settings of that plugin
+     * @param strictReconfigCheck whether to reject membership changes that would endanger the
+     *     quorum
+     * @param maxLearners the maximum number of learners, at least 1
+     * @param forceNewCluster whether to restart as a single-member cluster with the existing data
+     * @param electionTickAdvance whether to shorten the first election timeout once peers are
+     *     connected
      */
     public record Cluster(
             String transport,
@@ -555,19 +565,18 @@ public record ServerConfig(
     }
 
     /**
-     * What a client may ask for.
+     * Limits and timeouts for client requests.
      *
-     * @param maxRequestBytes FL-19
-     * @param maxTxnOps FL-18
-     * @param maxConcurrentStreams of one connection (FL-20)
-     * @param keepaliveMinTime what a client must leave between two pings (FL-21); zero asks for
-     *     nothing
-     * @param keepaliveInterval silence of a client after which the server pings (FL-22); zero never
+     * @param maxRequestBytes the maximum request size
+     * @param maxTxnOps the maximum number of operations in a transaction
+     * @param maxConcurrentStreams the maximum number of streams per connection
+     * @param keepaliveMinTime the minimum interval between a client's pings; zero for no minimum
+     * @param keepaliveInterval the idle time after which the server pings a client; zero disables
      *     pings
-     * @param keepaliveTimeout what the server then waits for before it closes (FL-23)
-     * @param slowRequestThreshold calls that take longer are logged (FL-88)
-     * @param watchProgressInterval between two progress notifications of a quiet watch (FL-96)
-     * @param extensiveMetrics whether the duration of every call is observed (FL-80)
+     * @param keepaliveTimeout how long to wait for the ping response before closing the connection
+     * @param slowRequestThreshold unary requests that take longer are logged
+     * @param watchProgressInterval the interval between progress notifications for an idle watch
+     * @param extensiveMetrics whether to record a latency histogram for every method
      */
     public record Limits(
             int maxRequestBytes,
@@ -594,11 +603,13 @@ public record ServerConfig(
     }
 
     /**
-     * @param log name of the plugin that holds the Raft log
-     * @param state name of the plugin that holds the state
-     * @param settings of plugins, by their name
-     * @param plugins directory with one directory for each further plugin
-     * @param required plugins that must be there, as {@code name} or {@code name:version}
+     * Storage and plugin settings.
+     *
+     * @param log the name of the plugin for the Raft log
+     * @param state the name of the plugin for the state store
+     * @param settings storage settings, by plugin name
+     * @param plugins the directory with one subdirectory per additional plugin
+     * @param required plugins that must be installed, as {@code name} or {@code name:version}
      */
     public record Storage(
             String log,
@@ -621,7 +632,7 @@ public record ServerConfig(
             settings = Map.copyOf(copy);
         }
 
-        /** Both halves in one plugin, with its own defaults. */
+        /** Uses one plugin, with its default settings, for both the log and the state. */
         public static Storage of(String plugin) {
             return new Storage(plugin, plugin, Map.of(), Optional.empty());
         }

@@ -49,18 +49,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * What a member serves its clients, and where: gRPC and plain HTTP on one address or on two
- * (FL-10), metrics on further ones. Bound from the start on: calls wait until the member has joined
- * its cluster, metrics and health do not. Any thread; one that binds or closes keeps the others
- * waiting.
+ * The client and metrics listeners of a member. gRPC and HTTP share a port unless {@code
+ * --listen-client-http-urls} is set.
+ *
+ * <p>The listeners are bound during start-up. Client requests wait until the member has joined its
+ * cluster; the metrics listeners respond immediately. Thread-safe; {@link #bind} and {@link #close}
+ * block the other methods.
  */
 public final class ClientListeners implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** What gRPC adds to a request, as etcd counts it (GS-04). */
+    /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
-    /** How long calls in flight may take to end. */
+    /** How long in-flight calls may take to complete at shutdown. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(2);
 
     private final ServerConfig config;
@@ -73,25 +75,27 @@ public final class ClientListeners implements AutoCloseable {
     private final List<ServerServiceDefinition> services;
     private final OriginPolicy origins;
 
-    /** The same services as JSON, and the front ends. */
+    /** The JSON gateway and the HTTP extensions. */
     private final HttpHandler httpHandler;
 
     private final Optional<DiscoveryHttpService> registry;
 
-    /** Completes when the member can serve calls; exceptionally when it never will. */
+    /** Completes when the member can serve requests, or exceptionally if it never will. */
     private final CompletableFuture<Void> joined;
 
-    // Guarded by this: filled by bind, emptied by close.
+    // Guarded by this. Filled by bind() and released by close().
     private final List<HttpListener> clients = new ArrayList<>();
     private final List<HttpListener> httpClients = new ArrayList<>();
     private final List<HttpListener> metricsListeners = new ArrayList<>();
     private final List<GrpcEndpoint> mounts = new ArrayList<>();
 
     /**
-     * @param routes the pages of plain HTTP
-     * @param policies looks at the calls; closed with these
-     * @param joined completes when calls are served; exceptionally when they never will be
-     * @param closing whether the server is about to {@link #close}
+     * Creates the services without binding any port.
+     *
+     * @param routes the plain HTTP endpoints
+     * @param policies the audit trail and rate limits; closed by {@link #close}
+     * @param joined completes when the member can serve requests, or exceptionally if it never will
+     * @param closing whether the server has started to shut down
      */
     public ClientListeners(
             ServerConfig config,
@@ -136,7 +140,10 @@ public final class ClientListeners implements AutoCloseable {
                 certificateUser());
     }
 
-    /** Whom a client's certificate names, where that counts. */
+    /**
+     * Returns the mapping from client certificates to users, which is empty without {@code
+     * --client-cert-auth}.
+     */
     private Function<X509Certificate, Optional<String>> certificateUser() {
         return config.security().client().clientCertAuth()
                 ? CommonName::of
@@ -165,8 +172,9 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /**
-     * Whether a caller could take itself for the user of its certificate: calls by JSON are made
-     * for tokens alone (GW-14).
+     * Returns whether a gateway client presents a certificate that would identify a user over gRPC.
+     * The gateway authenticates only by token, so such a client would not get the identity that it
+     * expects.
      */
     private boolean hasUnusedCertificateUser(HttpRequest request) {
         if (!config.security().client().clientCertAuth() || !node.state().auth().enabled()) {
@@ -179,9 +187,9 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /**
-     * Binds all addresses; does nothing when the server closes already.
+     * Binds all listeners. Does nothing if the server is shutting down.
      *
-     * @throws ConfigException for an address that cannot be bound; others may be by then
+     * @throws ConfigException if an address cannot be bound; earlier ones remain bound
      */
     public synchronized void bind() {
         if (closing.getAsBoolean()) return;
@@ -191,7 +199,10 @@ public final class ClientListeners implements AutoCloseable {
         for (MemberUrl url : addresses.listenClientHttp()) httpClients.add(httpOnlyListener(url));
     }
 
-    /** Logs what is served from now on. Tools wait for the first line, and call at once. */
+    /**
+     * Logs that client requests are being served. External tools wait for the first line and then
+     * connect immediately.
+     */
     public synchronized void logReady() {
         LOG.log(INFO, "ready to serve client requests");
         String protocols = httpClients.isEmpty() ? "grpc+http" : "grpc";
@@ -199,14 +210,14 @@ public final class ClientListeners implements AutoCloseable {
         for (HttpListener client : httpClients) logTraffic(client, "http");
     }
 
-    /** The addresses for gRPC; ports that the system chose are filled in. Empty before bind. */
+    /** Returns the gRPC URLs, with ephemeral ports resolved. Empty before {@link #bind}. */
     public synchronized List<MemberUrl> boundUrls() {
         List<MemberUrl> urls = new ArrayList<>();
         for (HttpListener client : clients) urls.add(client.boundUrl());
         return List.copyOf(urls);
     }
 
-    /** gRPC, and plain HTTP where that has no addresses of its own (FL-10). */
+    /** Starts a gRPC listener, which also serves HTTP unless there are separate HTTP listeners. */
     private HttpListener clientListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         boolean serveHttp = config.addresses().listenClientHttp().isEmpty();
@@ -219,23 +230,28 @@ public final class ClientListeners implements AutoCloseable {
                 joined);
     }
 
-    /** Plain HTTP alone. */
+    /** Starts a listener that serves only HTTP. */
     private HttpListener httpOnlyListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         addHttpRoutes(routing);
         return listen(url, routing, Optional.of(httpHandler), List.of(), joined);
     }
 
-    /** The registry first: at the root it has its own {@code /health}. */
+    /**
+     * Registers the discovery registry first, because at the root path it serves its own {@code
+     * /health}.
+     */
     private void addHttpRoutes(HttpRouting.Builder routing) {
         registry.ifPresent(routing::register);
         routes.addClientRoutes(routing);
     }
 
     /**
-     * @param handler plain HTTP beside the routing; empty for none at all
-     * @param grpc what is served by gRPC
-     * @param served completes when that is served
+     * Starts a listener.
+     *
+     * @param handler serves HTTP requests in addition to {@code routing}; empty to disable HTTP
+     * @param grpc the gRPC services
+     * @param served connections wait until this completes
      */
     private HttpListener listen(
             MemberUrl url,
@@ -314,10 +330,14 @@ public final class ClientListeners implements AutoCloseable {
         return listener;
     }
 
-    /** Watches end, other calls may within a grace; then nothing is served any more. */
+    /**
+     * Closes all watches, gives other calls a grace period to complete, and then closes the
+     * listeners.
+     */
     @Override
     public synchronized void close() {
-        // Watches would go on for ever: they end first, so that the grace is for the others.
+        // Watches never end by themselves, so close them first and keep the grace period for other
+        // calls.
         node.state().watches().close();
         List<CompletableFuture<Void>> stops = new ArrayList<>();
         for (GrpcEndpoint mount : mounts) stops.add(mount.stop(GRACE_PERIOD));
@@ -327,10 +347,10 @@ public final class ClientListeners implements AutoCloseable {
         } catch (TimeoutException e) {
             LOG.log(
                     WARNING,
-                    "cutting calls that did not end in time",
+                    "aborting requests that did not complete within the grace period",
                     LogFields.of("grace", GRACE_PERIOD));
         } catch (ExecutionException e) {
-            LOG.log(ERROR, "a client connection did not end well", e.getCause());
+            LOG.log(ERROR, "failed to close client connection", e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -4,7 +4,7 @@ import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 
-/** Bytes of gRPC from and to clients, counted (ME-27). Any thread. */
+/** Counts the gRPC bytes received from and sent to clients. Thread-safe. */
 final class ClientTrafficMetrics implements TrafficListener {
     private final Counter received;
     private final Counter sent;

@@ -20,16 +20,17 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The front ends that are installed and not switched off. Immutable. */
+/** The HTTP extensions that are installed and enabled. Immutable. */
 public final class HttpExtensions {
     private final ServerConfig config;
     private final PluginRegistry plugins;
     private final Collection<HttpExtension> enabled;
 
     /**
-     * Looks for them, and opens none.
+     * Discovers the extensions without opening them.
      *
-     * @throws ConfigException for one that is asked for and missing, or that is there twice
+     * @throws ConfigException if an explicitly enabled extension is missing, or if one is installed
+     *     twice
      */
     public HttpExtensions(ServerConfig config, PluginRegistry plugins) {
         this.config = config;
@@ -48,7 +49,7 @@ public final class HttpExtensions {
             HttpExtension other = byName.put(extension.name(), extension);
             if (other == null) continue;
             throw new ConfigException(
-                    "the front end \"%s\" is in %s and in %s; remove one of them"
+                    "HTTP extension \"%s\" is installed twice, in %s and in %s; remove one of them"
                             .formatted(extension.name(), location(other), location(extension)));
         }
         switches.forEach((name, isEnabled) -> {
@@ -56,9 +57,9 @@ public final class HttpExtensions {
                 byName.remove(name);
             } else if (!byName.containsKey(name)) {
                 throw new ConfigException(
-                        "--enable-%s is set, but this build is without quorate-engine-%s;"
+                        "--enable-%s is set, but this build does not include the %s module;"
                                         .formatted(name, name)
-                                + " leave the flag out, or use the whole distribution");
+                                + " remove the flag, or use the full distribution");
             }
         });
         return byName.values();
@@ -68,7 +69,7 @@ public final class HttpExtensions {
         return PluginOrigin.of(extension.getClass()).location();
     }
 
-    /** Opens them, each behind the rules for host names and origins. */
+    /** Opens the extensions, each behind the host allowlist and the CORS policy. */
     HttpHandler open(ExtensionHost host) {
         HostAllowlistFilter hosts = new HostAllowlistFilter(config.http().hostWhitelist());
         HttpHandler combined = HttpHandler.NONE;
@@ -90,7 +91,7 @@ public final class HttpExtensions {
         return Set.copyOf(names);
     }
 
-    /** What they may tell about the member. */
+    /** Returns the server information that extensions may display. */
     ServerInfo serverInfo() {
         return new ServerInfo(
                 config.dataDir(),

@@ -25,9 +25,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The tokens of a registry as keys of this member's cluster, at the places where etcd's discovery
- * by the v3 API has them (D3-01): a token serves both ways to meet. All keys of a token hang on one
- * lease, and go with it.
+ * Stores the tokens of the discovery registry as keys in this member's cluster. It uses the key
+ * layout of etcd's v3 discovery, so a token works with both discovery protocols. All keys of a
+ * token share one lease and expire with it.
  */
 final class KvTokenStore implements TokenStore {
     private static final String SIZE = "_config/size";
@@ -44,7 +44,7 @@ final class KvTokenStore implements TokenStore {
         return ("/_etcd/registry/" + token + "/" + name).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The end of all keys that begin with such a one, whose last character is a slash. */
+    /** Returns the range end of a prefix that ends with a slash. */
     private static byte[] prefixEnd(byte[] prefix) {
         byte[] prefixEnd = prefix.clone();
         prefixEnd[prefixEnd.length - 1]++;
@@ -137,7 +137,10 @@ final class KvTokenStore implements TokenStore {
         return await(node.propose(command, caller()));
     }
 
-    /** The registry's keys are the server's own, whoever may write others. */
+    /**
+     * Returns the root user while auth is enabled, because the registry's keys belong to the
+     * server.
+     */
     private Caller caller() {
         AuthState auth = node.state().auth();
         return auth.enabled() ? new Caller("root", auth.revision()) : Caller.ANONYMOUS;

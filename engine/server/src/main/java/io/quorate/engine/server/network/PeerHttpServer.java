@@ -14,16 +14,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The pages of the peer addresses (PE-01, PE-02). The transport owns those addresses and checks the
- * certificates; clients that speak HTTP there are served on the connection that the transport has
- * accepted. No other address leads to these pages.
+ * Serves the peer HTTP endpoints. The transport owns the peer listeners and verifies certificates;
+ * it hands over each accepted connection that speaks HTTP. These endpoints are not reachable on any
+ * other listener.
  */
 public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     private static final long START_TIMEOUT_SECONDS = 30;
 
     private final CompletableFuture<StreamHttpServer> server = new CompletableFuture<>();
 
-    /** Begins to serve; requests that came before have waited for it. */
+    /** Starts serving. Requests that arrive earlier wait for this call. */
     public void start(HttpRoutes routes) {
         HttpRouting.Builder routing = HttpRouting.builder();
         routes.addPeerRoutes(routing);
@@ -39,7 +39,7 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
         try {
             return server.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("this member does not serve pages yet", e);
+            throw new IOException("peer HTTP endpoints are not ready", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
@@ -48,7 +48,7 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
 
     @Override
     public void close() {
-        server.completeExceptionally(new IOException("this member stops"));
+        server.completeExceptionally(new IOException("server is shutting down"));
         if (!server.isCompletedExceptionally()) server.join().close();
     }
 }

@@ -8,7 +8,7 @@ import io.quorate.spi.transport.TransportMetrics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What the transport counts, under etcd's names (ME-23 to ME-26). */
+/** Exports the transport's counters under etcd's metric names. */
 final class PeerMetrics implements TransportMetrics {
     private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponential(0.0001, 2, 16);
     private static final double NANOS_PER_SECOND = 1e9;
@@ -16,8 +16,8 @@ final class PeerMetrics implements TransportMetrics {
     private final MetricRegistry metrics;
     private final String localId;
 
-    // By peer. Each message is counted, and the registry takes longer to find a series than raft to
-    // step the message.
+    // Cached by peer: every message is counted, and a registry lookup costs more than Raft's
+    // processing of the message.
     private final Map<Long, Counter> sent = new ConcurrentHashMap<>();
     private final Map<Long, Counter> received = new ConcurrentHashMap<>();
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 import javax.net.ssl.SSLSocketFactory;
 
-/** The peer addresses of a member, in the hands of the transport that was chosen. */
+/** Connects the node to the configured transport plugin, which owns the peer listeners. */
 public final class PeerNetwork implements TransportFactory {
     private final TransportProvider provider;
     private final Map<String, String> settings;
@@ -44,9 +44,11 @@ public final class PeerNetwork implements TransportFactory {
     private List<InetSocketAddress> bound = List.of();
 
     /**
-     * @param reusePort whether other processes may listen there too
-     * @param httpFallback serves clients that come by HTTP
-     * @param incomingSnapshot where a snapshot of etcd lies while it is read
+     * Creates the network without opening the transport.
+     *
+     * @param reusePort whether to set {@code SO_REUSEPORT}
+     * @param httpFallback serves HTTP requests that arrive on the peer listeners
+     * @param incomingSnapshot the temporary file for a snapshot received from an etcd member
      */
     public PeerNetwork(
             TransportProvider provider,
@@ -64,7 +66,7 @@ public final class PeerNetwork implements TransportFactory {
         this.unixUrls = listen.stream().filter(MemberUrl::isUnixSocket).toList();
         if (!unixUrls.isEmpty() && !provider.supportsUnixSockets()) {
             throw new ConfigException(
-                    "cannot listen on %s: the transport \"%s\" has no sockets of the file system; use http or https for peers, or --transport=tcp"
+                    "cannot listen on %s: transport \"%s\" does not support Unix domain sockets; use http or https peer URLs, or --transport=tcp"
                             .formatted(unixUrls.getFirst(), provider.name()));
         }
         this.reusePort = reusePort;
@@ -103,7 +105,10 @@ public final class PeerNetwork implements TransportFactory {
         return serverTls.peer().map(TlsContexts::clientSocketFactory);
     }
 
-    /** {@code host:port} of each address, with the ports that the system chose; then the files. */
+    /**
+     * Returns {@code host:port} for each TCP listener, with ephemeral ports resolved, followed by
+     * the Unix domain socket paths.
+     */
     public List<String> addresses() {
         Stream<String> sockets =
                 bound.stream()

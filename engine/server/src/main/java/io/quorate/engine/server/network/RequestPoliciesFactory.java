@@ -21,20 +21,25 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Opens what looks at the calls of clients, before anything else of the member is opened. */
+/**
+ * Opens the audit listeners and creates the rate limiter. Runs before any other resource of the
+ * member is opened.
+ */
 public final class RequestPoliciesFactory {
     private RequestPoliciesFactory() {}
 
     /**
-     * @throws ConfigException for an audit log that cannot be written, and for a plugin that is not
-     *     there or does not open
+     * Creates the request policies.
+     *
+     * @throws ConfigException if the audit log is not writable, or if the audit plugin is missing
+     *     or fails to open
      */
     public static RequestPolicies open(
             ServerConfig config, PluginRegistry plugins, MetricRegistry metrics) {
         ServerConfig.Policies policies = config.policies();
         Map<String, AuditListener> listeners = new LinkedHashMap<>();
         Audit audit = policies.audit();
-        // The plugin first: what is wrong with it is seen before a file is made.
+        // Open the plugin first, so that its errors are reported before a file is created.
         audit.plugin().ifPresent(name -> listeners.put(name, openPlugin(name, audit, plugins)));
         audit.file().ifPresent(file -> listeners.put("file", openFile(file, audit)));
         return new RequestPolicies(
@@ -69,7 +74,7 @@ public final class RequestPoliciesFactory {
                             + path
                             + " ("
                             + e
-                            + "); name a file in --audit-log that the server may write",
+                            + "); set --audit-log to a file that the server can write",
                     e);
         }
     }

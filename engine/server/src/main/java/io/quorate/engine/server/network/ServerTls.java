@@ -23,16 +23,19 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Keys and trust of a member, read or made before anything is bound, so that a mistake among them
- * ends the start (TL-01 to TL-15).
+ * The TLS contexts of a member. They are loaded or generated before any port is bound, so that a
+ * TLS misconfiguration fails the start.
  *
- * @param client of the client addresses; empty for none
- * @param peer of the peer addresses; empty for none
+ * @param client the contexts for client listeners; empty without TLS
+ * @param peer the contexts for peer connections; empty without TLS
  */
 public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer) {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** Peers and clients, in the words of the log. */
+    /**
+     * The TLS settings of the peer or client listeners, with the terms used for them in log
+     * messages.
+     */
     private record ListenerGroup(
             String name,
             TlsConfig configured,
@@ -42,8 +45,10 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
             String authFlag) {}
 
     /**
-     * @throws ConfigException in etcd's words, for files that cannot be used and for URLs that ask
-     *     for what is not there
+     * Loads or generates the certificates.
+     *
+     * @throws ConfigException with etcd's message if a file is unusable, or if a TLS URL has no
+     *     certificate
      */
     public static ServerTls of(ServerConfig config) {
         Security security = config.security();
@@ -130,7 +135,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         directory, hosts, config.security().selfSignedYears()));
     }
 
-    /** Addresses without encryption although there are keys. */
+    /** Warns about plaintext URLs for which certificates are configured. */
     private static void warnAboutPlaintextUrls(ListenerGroup group, TlsConfig files) {
         for (MemberUrl url : group.listen) {
             if (url.isSecure()) continue;
@@ -157,7 +162,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
         }
     }
 
-    /** Those of the peer addresses, as transports take them. */
+    /** Returns the peer contexts in the form of the transport SPI. */
     Optional<TransportTls> forTransport() {
         return peer.map(TransportAdapter::new);
     }

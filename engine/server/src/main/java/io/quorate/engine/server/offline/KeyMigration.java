@@ -34,15 +34,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes keys of the v3 API of those of the v2 API, in the data directory of a member that is not
- * running (CT-61). Those of the v2 API stay. All of it shows at once or, after a failure, nothing.
+ * Copies v2 keys to the v3 key space in the data directory of a stopped member. The v2 keys are
+ * kept. The migration is atomic.
  *
- * <p>A key {@code /a/b} keeps its slash, and its indexes become revisions: as they are while there
- * are no keys of the v3 API, else behind the last revision. Then another run adds only what has
- * changed meanwhile. Lives are not kept.
+ * <p>A key such as {@code /a/b} keeps its leading slash, and its v2 indexes become revisions:
+ * unchanged if there are no v3 keys yet, otherwise offset by the current revision. A repeated run
+ * adds only what has changed. TTLs are not preserved.
  *
- * <p>The outcome depends on the state alone. So it may be run on each member of a cluster, if all
- * have stopped at the same entry of the log.
+ * <p>The result depends only on the state, so the migration can be run on each member of a cluster,
+ * provided that all stopped at the same log index.
  */
 public final class KeyMigration {
     private final Request request;
@@ -53,14 +53,14 @@ public final class KeyMigration {
     }
 
     /**
-     * What to migrate.
+     * The migration parameters.
      *
-     * @param dataDir of the member
-     * @param walDir directory of its log when that has a disk of its own
-     * @param includeTtlKeys whether keys with a limited life are taken too, to stay for good
-     * @param transformer program that makes the keys of the v3 API, see {@link KeyTransformer};
-     *     empty to take keys and values as they are
-     * @param storage settings of the plugins that wrote the data, and where further plugins are
+     * @param dataDir the member's data directory
+     * @param walDir its WAL directory, if separate
+     * @param includeTtlKeys whether to also migrate keys with a TTL, which become permanent
+     * @param transformer a program that produces the v3 keys (see {@link KeyTransformer}); empty to
+     *     copy keys and values unchanged
+     * @param storage the plugin directory and the settings of the plugins that wrote the data
      */
     public record Request(
             Path dataDir,
@@ -70,14 +70,14 @@ public final class KeyMigration {
             ServerConfig.Storage storage) {}
 
     /**
-     * Migrates.
+     * Runs the migration.
      *
-     * @return how many keys were put
-     * @throws ConfigException for a directory that is no member's, or one that must be started
-     *     before; nothing was changed
-     * @throws StorageException.LockedException while the member runs
-     * @throws StorageException for damage, or a full disk
-     * @throws IOException when the transformer fails; nothing was changed
+     * @return the number of keys written
+     * @throws ConfigException if the directory is not a member's data directory, or if the member
+     *     must be started first; nothing has been modified
+     * @throws StorageException.LockedException if the member is running
+     * @throws StorageException if the data is corrupt or the disk is full
+     * @throws IOException if the transformer fails; nothing has been modified
      */
     public static int run(Request request) throws IOException {
         try (var stores = new OfflineStores(request.storage);
@@ -98,15 +98,18 @@ public final class KeyMigration {
         return puts.size();
     }
 
-    /** Brings the state of a member that was killed to the end of its log, if that is known. */
+    /**
+     * Applies the remaining log entries of a member that was killed. Fails in a multi-member
+     * cluster, where they may be uncommitted.
+     */
     private void replayLog(StoppedMember member, StateMachine state) {
         long unapplied = member.log().lastIndex() - state.applied().index();
         if (unapplied <= 0) return;
         if (LogReplayer.finalMembers(member.log(), state).size() > 1) {
             throw new ConfigException(
-                    ("the log of %s has %d entries that its state has not, and only the other"
-                                    + " members know whether they count; start all members, stop them, and"
-                                    + " migrate then")
+                    ("the log of %s has %d unapplied entries, and only the other members know"
+                                    + " whether they are committed; start all members, stop them gracefully,"
+                                    + " and then migrate")
                             .formatted(request.dataDir, unapplied));
         }
         LogReplayer.replay(member.log(), state, command -> true);
@@ -126,10 +129,13 @@ public final class KeyMigration {
         }
     }
 
-    /** A node and its path. */
+    /** A v2 node and its path. */
     private record PathNode(String path, V2Node node) {}
 
-    /** Those to take, each before what is below it, however deep they are. */
+    /**
+     * Returns the nodes to migrate in pre-order. Iterative, so that the depth is not limited by the
+     * stack.
+     */
     private List<PathNode> nodes(V2Store tree) {
         List<PathNode> nodes = new ArrayList<>();
         Deque<PathNode> pending = new ArrayDeque<>();
@@ -138,7 +144,7 @@ public final class KeyMigration {
                         V2Store.KEYS_ROOT, ((V2Result.Found) tree.get(V2Store.KEYS_ROOT)).node()));
         while (!pending.isEmpty()) {
             PathNode next = pending.pop();
-            // What is in a directory ends with it.
+            // The contents of a directory expire with it.
             if (next.node.expires() != 0 && !request.includeTtlKeys) continue;
             nodes.add(next);
             if (next.node instanceof V2Node.Directory directory) {
@@ -162,7 +168,7 @@ public final class KeyMigration {
 
     // ---- writing
 
-    /** What changes the keys that are there, with its revisions and versions. */
+    /** Returns the puts that change existing data, with their revisions and versions. */
     private List<KeyValue> puts(StateMachine state) {
         long baseRevision = state.revision() == 1 ? 0 : state.revision();
         Map<ByteBuffer, KeyValue> latest = new HashMap<>();
@@ -172,7 +178,7 @@ public final class KeyMigration {
                     || keyValue.createRevision() < 1
                     || keyValue.modRevision() < 2) {
                 throw new ConfigException(
-                        "the transformer made a key \"%s\" of revision %d; give it the indexes of its node"
+                        "the transformer returned the key \"%s\" with revision %d; keys must be non-empty and use the indexes of their v2 node as revisions"
                                 .formatted(
                                         new String(keyValue.key(), StandardCharsets.UTF_8),
                                         keyValue.modRevision()));
@@ -202,7 +208,10 @@ public final class KeyMigration {
         return existing.isEmpty() ? null : existing.getFirst();
     }
 
-    /** Puts the state anew, with further rows behind those of the keys, whose order is theirs. */
+    /**
+     * Rewrites the state, appending the new records after the existing ones in the key bucket,
+     * which is ordered by revision.
+     */
     private static void write(StateStore state, List<KeyValue> puts) {
         try (ReadView view = state.view();
                 SnapshotInstaller installer = state.beginInstall(view.applied())) {

@@ -24,28 +24,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A program that makes keys of the v3 API of nodes of the v2 API, as etcd 3.4 calls it. It reads
- * the nodes as JSON objects, one after another, with the fields that the v2 API answers with. For
- * each key that it makes it writes eight bytes, little-endian, with the length of what follows, and
- * an {@code mvccpb.KeyValue}. What it says on its standard error is shown.
+ * Runs an external program that converts v2 nodes to v3 keys, with the protocol of etcd 3.4.
+ *
+ * <p>The program reads a sequence of JSON objects with the node fields of v2 API responses. For
+ * each key, it writes an 8-byte little-endian length followed by an {@code mvccpb.KeyValue}. Its
+ * standard error is inherited.
  */
 public final class KeyTransformer implements AutoCloseable {
     private final Path program;
 
-    /** From which on remaining lives are told, in nanoseconds since 1970. */
+    /** The reference time for remaining TTLs, in nanoseconds since the epoch. */
     private final long startEpochNanos;
 
     private final Process process;
     private final OutputStream nodes;
     private final CompletableFuture<Void> reader;
 
-    /** Whether it has ended while there was more for it. */
+    /** Whether the program exited before reading all its input. */
     private boolean exitedEarly;
 
     /**
      * Starts the program.
      *
-     * @param keys takes what it makes, in a thread of its own until {@link #finish} returns
+     * @param keys receives the program's output, on a separate thread, until {@link #finish}
+     *     returns
      */
     KeyTransformer(Path program, Consumer<KeyValue> keys) throws IOException {
         this.program = program;
@@ -60,9 +62,9 @@ public final class KeyTransformer implements AutoCloseable {
     }
 
     /**
-     * Gives it a node.
+     * Sends a node to the program.
      *
-     * @throws IOException when it reads no more
+     * @throws IOException if the program has stopped reading
      */
     void send(String path, V2Node node) throws IOException {
         try {
@@ -127,9 +129,9 @@ public final class KeyTransformer implements AutoCloseable {
     }
 
     /**
-     * Waits until the program has made all keys.
+     * Closes the program's input and waits for all its output.
      *
-     * @throws IOException when it fails, or writes something else
+     * @throws IOException if the program fails or its output is malformed
      */
     void finish() throws IOException {
         try (nodes) {
@@ -143,13 +145,13 @@ public final class KeyTransformer implements AutoCloseable {
         } catch (CompletionException e) {
             throw new IOException(
                     program
-                            + " writes something else than keys, each behind its length in eight"
-                            + " little-endian bytes",
+                            + " wrote malformed output; expected KeyValue messages, each preceded"
+                            + " by an 8-byte little-endian length",
                     e);
         }
         int code = process.onExit().join().exitValue();
-        if (code != 0) throw new IOException(program + " ended with code " + code);
-        if (exitedEarly) throw new IOException(program + " ended before it had read all nodes");
+        if (code != 0) throw new IOException(program + " exited with status " + code);
+        if (exitedEarly) throw new IOException(program + " exited before reading all nodes");
     }
 
     @Override

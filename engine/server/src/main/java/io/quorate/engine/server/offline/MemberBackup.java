@@ -24,6 +24,8 @@ import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -33,17 +35,17 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Copies the data of a member that is not running into a data directory from which a member starts
- * as a cluster of its own (C2-20, UT-10). It has new ids, so that nobody of the old cluster takes
- * it for one of theirs; name and addresses are those of the old member.
+ * Copies the data of a stopped member to a new data directory, which starts as a single-member
+ * cluster. The copy has new cluster and member IDs, so that it cannot rejoin the old cluster, but
+ * keeps the member's name and URLs.
  *
- * <p>All that is in the log is taken, whether the others have it or not: what was acknowledged is
- * in it if this member was part of the majority that took it.
+ * <p>The whole log is applied, whether or not its entries are committed. An acknowledged write is
+ * included if this member was part of the quorum that accepted it.
  *
- * <p>The copy appears atomically; until then no member starts on the new directory.
+ * <p>The copy appears atomically; until then, no member can start on the new directory.
  */
 public final class MemberBackup {
-    /** What belongs to the keys of the v2 API. */
+    /** The keyspaces that a v2-only backup needs. */
     private static final Set<Keyspace> V2_KEYSPACES =
             Set.of(
                     Keyspaces.V2_NODES,
@@ -62,15 +64,14 @@ public final class MemberBackup {
     }
 
     /**
-     * What to copy where.
+     * The backup parameters.
      *
-     * @param dataDir of the member
-     * @param walDir directory of its log when that has a disk of its own
-     * @param backupDir data directory to be made, empty or not there yet
-     * @param backupWalDir directory for the log of the copy when that shall be elsewhere; likewise
-     * @param withV3 whether to copy the keys, leases and users of the v3 API, and not those of the
-     *     v2 API alone
-     * @param storage settings of the plugins that wrote the data, and where further plugins are
+     * @param dataDir the member's data directory
+     * @param walDir its WAL directory, if separate
+     * @param backupDir the data directory to create; must be empty or absent
+     * @param backupWalDir a separate WAL directory for the copy, if any; must be empty or absent
+     * @param withV3 whether to copy the v3 keys, leases and users in addition to the v2 store
+     * @param storage the plugin directory and the settings of the plugins that wrote the data
      */
     public record Request(
             Path dataDir,
@@ -81,20 +82,20 @@ public final class MemberBackup {
             ServerConfig.Storage storage) {}
 
     /**
-     * What the copy has.
+     * A summary of the backup.
      *
-     * @param keys of the v3 API
-     * @param index of the last change of the v2 API's
-     * @param v3Omitted whether the member has keys of the v3 API that were not asked for
+     * @param keys the number of v3 keys
+     * @param index the index of the last v2 change
+     * @param v3Omitted whether the member has v3 data that was not copied
      */
     public record Result(long keys, long index, boolean v3Omitted) {}
 
     /**
-     * Copies.
+     * Runs the backup.
      *
-     * @throws ConfigException for directories that do not fit; nothing was written
-     * @throws StorageException.LockedException while the member runs
-     * @throws StorageException for damage, or a full disk
+     * @throws ConfigException if a directory is unsuitable; nothing has been written
+     * @throws StorageException.LockedException if the member is running
+     * @throws StorageException if the data is corrupt or the disk is full
      */
     public static Result run(Request request) throws IOException {
         try (var stores = new OfflineStores(request.storage)) {
@@ -162,18 +163,18 @@ public final class MemberBackup {
         return included;
     }
 
-    private Member self(StateMachine state, LogIdentity identity) {
+    private Member self(StateMachine state, @Nullable LogIdentity identity) {
         return state.members().stream()
                 .filter(member -> identity != null && member.id() == identity.memberId())
                 .findFirst()
                 .orElseThrow(() ->
                         new ConfigException(
                                 request.dataDir
-                                        + " is of a member that has not joined its cluster, or was"
-                                        + " removed from it; back up another member"));
+                                        + " belongs to a member that has not joined its cluster or"
+                                        + " was removed from it; back up another member"));
     }
 
-    /** Makes a cluster of one member of the copy. */
+    /** Turns the copy into a single-member cluster with new IDs. */
     private static void makeSingleMemberCluster(Member old, StateStore state, RaftLog log) {
         long id = MemberIds.member(old.peerUrls(), UUID.randomUUID().toString());
         Member self = new Member(id, old.name(), old.peerUrls(), old.clientUrls(), false);

@@ -21,10 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/**
- * The state of a member that is not running, opened by the plugin that wrote it. Used by one
- * thread.
- */
+/** The state store of a stopped member, opened with the plugin that wrote it. Not thread-safe. */
 public final class OfflineState implements AutoCloseable {
     private static final long LOCK_RETRY_MILLIS = 50;
 
@@ -36,20 +33,22 @@ public final class OfflineState implements AutoCloseable {
         this.background = background;
     }
 
-    /** Where the state of a member lies in its data directory. */
+    /** Returns the state directory within a data directory. */
     public static Path directory(Path dataDir) {
         return ServerConfig.stateDir(dataDir);
     }
 
     /**
-     * Opens the state in a data directory.
+     * Opens the state store of a data directory.
      *
-     * @param plugins directory with further plugins
-     * @param settings by plugin; those of the one that wrote the state count
-     * @param lockTimeout how long to wait for a member that still runs; zero waits for ever
-     * @throws ConfigException for a directory without a state, or a plugin that is not there
-     * @throws StorageException.LockedException when a member still runs
-     * @throws StorageException for a store that cannot be opened
+     * @param plugins the directory of additional plugins
+     * @param settings plugin settings by plugin name; only those of the plugin that wrote the state
+     *     are used
+     * @param lockTimeout how long to wait for a running member to release the directory; zero waits
+     *     indefinitely
+     * @throws ConfigException if the directory has no state or its plugin is not installed
+     * @throws StorageException.LockedException if the member is still running after the timeout
+     * @throws StorageException if the store cannot be opened
      */
     public static OfflineState open(
             Path dataDir,
@@ -67,8 +66,9 @@ public final class OfflineState implements AutoCloseable {
                         .orElseThrow(() ->
                                 new ConfigException(
                                         directory
-                                                + " does not say which plugin wrote it; start the"
-                                                + " member once, or restore it from a snapshot"));
+                                                + " has no STAMP file to identify its storage"
+                                                + " plugin; start the member once, or restore it"
+                                                + " from a snapshot"));
         StoragePlugin plugin = PluginRegistry.load(plugins).find(marker.plugin(), Part.STATE);
         ServerConfig.Storage storage =
                 new ServerConfig.Storage(marker.plugin(), marker.plugin(), settings, plugins);
@@ -114,7 +114,7 @@ public final class OfflineState implements AutoCloseable {
         }
     }
 
-    /** The state itself; it is closed with this. */
+    /** Returns the store, which {@link #close} closes. */
     public StateStore store() {
         return store;
     }

@@ -17,8 +17,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Opens logs and states while no member runs on them, each for itself. What it has opened its
- * callers close, before this.
+ * Opens Raft logs and state stores individually while no member is using them. Callers must close
+ * the stores before closing this.
  */
 final class OfflineStores implements AutoCloseable {
     private final ServerConfig.Storage storage;
@@ -28,7 +28,9 @@ final class OfflineStores implements AutoCloseable {
                     Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
 
     /**
-     * @param storage the settings of all plugins, and where others are than ours
+     * Loads the plugins.
+     *
+     * @param storage the plugin directory and the settings of all plugins
      */
     OfflineStores(ServerConfig.Storage storage) {
         this.storage = storage;
@@ -36,9 +38,9 @@ final class OfflineStores implements AutoCloseable {
     }
 
     /**
-     * The plugin that wrote a directory.
+     * Returns the plugin that wrote a directory.
      *
-     * @throws ConfigException for a directory that does not tell, or a plugin that is not there
+     * @throws ConfigException if the directory has no format marker or the plugin is not installed
      */
     StoragePlugin pluginOf(Path directory, Part part) throws IOException {
         FormatMarker marker =
@@ -46,22 +48,22 @@ final class OfflineStores implements AutoCloseable {
                         .orElseThrow(() ->
                                 new ConfigException(
                                         directory
-                                                + " does not say which plugin wrote it; check"
-                                                + " --data-dir, and --wal-dir if the log is"
-                                                + " elsewhere"));
+                                                + " has no STAMP file to identify its storage"
+                                                + " plugin; check --data-dir, and --wal-dir if the"
+                                                + " log is stored separately"));
         return plugins.find(marker.plugin(), part);
     }
 
     /**
-     * A plugin whose data outlives the process.
+     * Returns a plugin that persists its data.
      *
-     * @throws ConfigException for one that is not there, or is another
+     * @throws ConfigException if it is not installed or not durable
      */
     StoragePlugin durablePlugin(String name, Part part) {
         StoragePlugin plugin = plugins.find(name, part);
         if (plugin.provider().capabilities().durable()) return plugin;
         throw new ConfigException(
-                "plugin \"" + name + "\" keeps nothing when the process ends; choose another");
+                "storage plugin \"" + name + "\" does not persist data; choose a durable plugin");
     }
 
     RaftLog openLog(StoragePlugin plugin, Path directory) {

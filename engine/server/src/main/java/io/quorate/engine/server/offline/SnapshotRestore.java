@@ -49,23 +49,21 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Makes the data directory of a member of a new cluster from a snapshot file (UT-03 to UT-05), with
- * any storage plugin. Each member of the new cluster is made so from the same file.
+ * Creates the data directory of a member of a new cluster from a snapshot file, with any storage
+ * plugin. Every member of the new cluster is restored from the same file.
  *
- * <p>Everything is checked before any data is written: configuration, directories, the digest of
- * the file, every page and row of it. The result appears atomically. After a later failure, such as
- * a full disk or a kill, no member starts on the directory until the restore is repeated.
+ * <p>The configuration, the directories, the file's digest and all its pages and records are
+ * verified before any data is written. The result appears atomically. After a later failure, such
+ * as a full disk or a kill, no member can start on the directory until the restore is repeated.
  */
 public final class SnapshotRestore {
-    /** Where a member of a cluster of its own is, unless it is told. */
+    /** The default peer URL. */
     public static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
-    /** The cluster of a member that is told of no other. */
+    /** The default initial cluster, which has a single member. */
     public static final String DEFAULT_CLUSTER = "default=" + DEFAULT_PEER_URL;
 
-    /**
-     * Term of the membership that the members begin with, as if each had been added by an entry.
-     */
+    /** The term of the initial membership, as if each member had been added by a log entry. */
     private static final long FIRST_TERM = 1;
 
     private final Request request;
@@ -81,19 +79,19 @@ public final class SnapshotRestore {
     }
 
     /**
-     * What to restore, and whose.
+     * The restore parameters.
      *
-     * @param snapshot the file, or the data directory of an etcd 2.3 to 3.4 that is stopped
-     * @param skipHashCheck whether a digest that is missing or wrong is of no matter
-     * @param revisionBump how far the revision is raised beyond that of the snapshot, 0 or more; if
-     *     raised, all before it counts as compacted
-     * @param name of the member
-     * @param peerUrls of the member, separated by commas
-     * @param initialCluster all members of the new cluster (FL-33)
-     * @param token tells clusters with the same URLs apart
-     * @param dataDir empty or not there yet
-     * @param walDir directory of the log when it has a disk of its own; not there yet
-     * @param storage the plugins that hold the two halves
+     * @param snapshot a snapshot file, or the data directory of a stopped etcd 2.3 to 3.4
+     * @param skipHashCheck whether to ignore a missing or wrong digest
+     * @param revisionBump the non-negative amount to add to the snapshot's revision; if positive,
+     *     all earlier revisions are marked compacted
+     * @param name the member name
+     * @param peerUrls the member's peer URLs, comma-separated
+     * @param initialCluster all members of the new cluster, as for {@code --initial-cluster}
+     * @param token distinguishes clusters with the same URLs
+     * @param dataDir the data directory to create; must be empty or absent
+     * @param walDir a separate WAL directory, if any; must be absent
+     * @param storage the plugins for the log and the state
      */
     public record Request(
             Path snapshot,
@@ -108,14 +106,14 @@ public final class SnapshotRestore {
             ServerConfig.Storage storage) {}
 
     /**
-     * Restores.
+     * Runs the restore.
      *
-     * @param log hears what is done, in etcd's words, each with its fields
-     * @throws ConfigException for a request that does not fit itself or the directories; nothing
-     *     was written
-     * @throws StorageException for a file that is foreign or damaged, with nothing written; or for
-     *     a store that cannot be written
-     * @throws IOException for a file that cannot be read
+     * @param log receives progress messages, which match etcd's, with their fields
+     * @throws ConfigException if the request is invalid or a directory is unsuitable; nothing has
+     *     been written
+     * @throws StorageException if the file is corrupt or not a snapshot, in which case nothing has
+     *     been written, or if a store cannot be written
+     * @throws IOException if the file cannot be read
      */
     public static void run(Request request, BiConsumer<String, Map<String, Object>> log)
             throws IOException {
@@ -147,7 +145,8 @@ public final class SnapshotRestore {
     }
 
     /**
-     * Takes what an etcd had that was stopped: the keys of both APIs, and what its log has more.
+     * Restores from a stopped etcd's data directory: the v2 and v3 keys, plus the unapplied entries
+     * of its WAL.
      */
     private void restoreDirectory(
             PluginRegistry plugins, StagedDataDirectory target, List<Member> members)
@@ -175,7 +174,7 @@ public final class SnapshotRestore {
         }
     }
 
-    /** Stands for the keys of the v3 API, of which etcd 2 knew nothing. */
+    /** Creates an empty v3 database for etcd 2, which has none. */
     private static Path emptyDatabase() throws IOException {
         Path file = Files.createTempFile("etcd-2-", ".db");
         try (OutputStream out = Files.newOutputStream(file)) {
@@ -184,7 +183,7 @@ public final class SnapshotRestore {
         return file;
     }
 
-    /** Index of the last entry of etcd's log that is in its store. */
+    /** Returns the index of the last log entry that etcd applied to its database. */
     private static long consistentIndex(BoltFile file) {
         byte[] name = utf8("consistent_index");
         try (BoltCursor meta = file.cursor(utf8(Keyspaces.META.name()), name, null)) {
@@ -231,7 +230,7 @@ public final class SnapshotRestore {
         long revision = status.revision() + request.revisionBump;
         if (revision < status.revision()) {
             throw new ConfigException(
-                    "--bump-revision " + request.revisionBump + " is more than revisions can be");
+                    "--bump-revision " + request.revisionBump + " would overflow the revision");
         }
         log.accept(
                 "bumping latest revision",
@@ -260,7 +259,7 @@ public final class SnapshotRestore {
     }
 
     private boolean isDataDirAvailable() {
-        // Whatever else is wrong with a repeated restore is reported when the target is claimed.
+        // Other problems with a retried restore are reported when the target is claimed.
         if (StagedDataDirectory.isIncomplete(request.dataDir)) return true;
         try {
             return StagedDataDirectory.occupied(request.dataDir, Optional.empty()).isEmpty();
@@ -281,7 +280,7 @@ public final class SnapshotRestore {
         throw new ConfigException(
                 "storage plugin \""
                         + plugin.name()
-                        + "\" keeps nothing when the process ends; choose another one to restore"
+                        + "\" does not persist data; choose a durable plugin to restore"
                         + " into");
     }
 
@@ -300,11 +299,11 @@ public final class SnapshotRestore {
                         + decimal(actual)
                         + ": "
                         + file.path()
-                        + " is not what was saved; take another copy of the snapshot",
+                        + " is corrupt; use another copy of the snapshot",
                 null);
     }
 
-    /** As Go prints bytes. */
+    /** Formats bytes as Go prints a byte slice. */
     private static String decimal(byte[] bytes) {
         Integer[] numbers = new Integer[bytes.length];
         for (int i = 0; i < bytes.length; i++) numbers[i] = bytes[i] & 0xFF;
@@ -316,7 +315,9 @@ public final class SnapshotRestore {
     // ---- writing
 
     /**
-     * @param requests what the members have still to do, as data of log entries
+     * Writes the log and the state.
+     *
+     * @param requests the payloads of log entries that the members have yet to apply
      */
     private void write(
             PluginRegistry plugins,

@@ -14,19 +14,19 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Log and state of a member that is not running, opened by the plugins that wrote them. While they
- * are open the member cannot start.
+ * The Raft log and state store of a stopped member, opened with the plugins that wrote them. The
+ * member cannot start while they are open.
  */
 record StoppedMember(
         StoragePlugin logPlugin, RaftLog log, StoragePlugin statePlugin, StateStore state)
         implements AutoCloseable {
 
     /**
-     * Opens both.
+     * Opens both stores.
      *
-     * @param walDir directory of the log when that has a disk of its own
-     * @throws ConfigException for a directory that is no member's
-     * @throws StorageException.LockedException while the member runs
+     * @param walDir a separate WAL directory, if any
+     * @throws ConfigException if the directory is not a member's data directory
+     * @throws StorageException.LockedException if the member is running
      */
     static StoppedMember open(OfflineStores stores, Path dataDir, Optional<Path> walDir)
             throws IOException {
@@ -47,8 +47,8 @@ record StoppedMember(
         } catch (StorageException.LockedException e) {
             throw new StorageException.LockedException(
                     dataDir
-                            + " is in use by a member that runs; stop it first, or save a snapshot"
-                            + " of it with \"etcdctl snapshot save\"");
+                            + " is in use by a running member; stop it first, or take a snapshot"
+                            + " with \"etcdctl snapshot save\"");
         }
     }
 

@@ -28,13 +28,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /**
- * Copies the storage of a member that is not running into another data directory, held by other
- * plugins. The old directory keeps its content. When all is durable the copy is opened anew and
- * read back; both sides must have the same digest of every row and entry. Only then does it appear,
- * atomically; until then no member starts on the new directory.
+ * Copies the storage of a stopped member to a new data directory that uses other plugins. The
+ * source is not modified.
+ *
+ * <p>Once the copy is durable, it is reopened and read back, and the digests of all records and log
+ * entries must match. Only then does it appear, atomically; until then, no member can start on the
+ * new directory.
  */
 public final class StorageMigration {
-    /** Payload of the log that is in the heap at a time. */
+    /** The maximum log payload held on the heap at a time. */
     private static final long CHUNK_BYTES = 8 << 20;
 
     private static final int KEYSPACE_COUNT = 256;
@@ -48,35 +50,35 @@ public final class StorageMigration {
     }
 
     /**
-     * What to copy where.
+     * The migration parameters.
      *
-     * @param from data directory of the member; the plugins that wrote it are found by its stamps
-     * @param fromWalDir directory of its log when that has a disk of its own
-     * @param into data directory to be made, empty or not there yet
-     * @param to plugins of the new directory, and the settings of all plugins
+     * @param from the member's data directory, whose format markers identify its plugins
+     * @param fromWalDir its WAL directory, if separate
+     * @param into the data directory to create; must be empty or absent
+     * @param to the plugins for the new directory, and the settings of all plugins
      */
     public record Request(
             Path from, Optional<Path> fromWalDir, Path into, ServerConfig.Storage to) {}
 
     /**
-     * What was copied.
+     * A summary of the migration.
      *
-     * @param records of the state
-     * @param entries of the log
-     * @param stateDigest SHA-256 of the position and all rows, in hexadecimal digits
-     * @param logDigest SHA-256 of identity, hard state, base and all entries
+     * @param records the number of state records copied
+     * @param entries the number of log entries copied
+     * @param stateDigest the hexadecimal SHA-256 of the applied position and all records
+     * @param logDigest the hexadecimal SHA-256 of the identity, hard state, base and all entries
      */
     public record Result(long records, long entries, String stateDigest, String logDigest) {}
 
-    /** A digest and over how many things it goes. */
+    /** A digest and the number of items that it covers. */
     private record Digest(long count, String hex) {}
 
     /**
-     * Copies, and reads the copy back.
+     * Copies the storage and verifies the copy.
      *
-     * @throws ConfigException for directories or plugins that do not fit; nothing was written
-     * @throws StorageException.LockedException when a member still runs
-     * @throws StorageException for data that is damaged, a full disk, or a copy that differs
+     * @throws ConfigException if a directory or plugin is unsuitable; nothing has been written
+     * @throws StorageException.LockedException if the member is running
+     * @throws StorageException if the data is corrupt, the disk is full or the copy differs
      */
     public static Result run(Request request) throws IOException {
         try (var stores = new OfflineStores(request.to)) {
@@ -92,7 +94,7 @@ public final class StorageMigration {
         StoragePlugin oldState = stores.pluginOf(fromState, Part.STATE);
         StoragePlugin newLog = stores.durablePlugin(request.to.log(), Part.LOG);
         StoragePlugin newState = stores.durablePlugin(request.to.state(), Part.STATE);
-        // Both halves of the old member stay locked until the end, so that it cannot start.
+        // The source log and state stay locked until the end, so that the old member cannot start.
         try (var target = StagedDataDirectory.claim(request.into, Optional.empty());
                 RaftLog log = stores.openLog(oldLog, fromLog);
                 StateStore state = stores.openState(oldState, fromState)) {
@@ -122,12 +124,12 @@ public final class StorageMigration {
     private static void requireSame(String part, Digest written, Digest actual) {
         if (written.equals(actual)) return;
         throw new StorageException.CorruptionException(
-                "the copy of the %s has %d items of digest %s, and should have %d of digest %s; check the disk, and copy again"
+                "the copy of the %s has %d items with digest %s, expected %d with digest %s; check the disk and run the migration again"
                         .formatted(part, actual.count, actual.hex, written.count, written.hex),
                 null);
     }
 
-    // ---- the log ----
+    // ---- log ----
 
     private static Digest copyLog(RaftLog from, RaftLog to) {
         if (from.identity() != null) to.initialize(from.identity());
@@ -179,7 +181,7 @@ public final class StorageMigration {
         digest.add(entry.data());
     }
 
-    // ---- the state ----
+    // ---- state ----
 
     private static Digest copyState(StateStore from, StateStore to) {
         try (ReadView view = from.view();
@@ -220,7 +222,7 @@ public final class StorageMigration {
         return new Digest(count, digest.hex());
     }
 
-    /** SHA-256 over numbers and over arrays with their lengths. */
+    /** Computes a SHA-256 digest over numbers and length-prefixed arrays. */
     private static final class Hasher {
         private final MessageDigest digest;
         private final ByteBuffer number = ByteBuffer.allocate(8);
@@ -229,7 +231,7 @@ public final class StorageMigration {
             try {
                 digest = MessageDigest.getInstance("SHA-256");
             } catch (NoSuchAlgorithmException e) {
-                throw new AssertionError("every JDK has SHA-256", e);
+                throw new AssertionError("SHA-256 is required on every JVM", e);
             }
         }
 

@@ -14,9 +14,10 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Calls into a plugin while a member or a tool starts. What the SPI lets a plugin throw has words
- * for the operator and passes. Anything else is a fault of the plugin or of its installation, such
- * as a native library that is missing, and becomes one line that says whose.
+ * Calls into plugins during start-up and translates their failures. Exceptions that the SPI
+ * declares have messages for the operator and propagate unchanged. Any other exception indicates a
+ * faulty plugin or installation, such as a missing native library, and becomes a one-line error
+ * that names the plugin.
  */
 public final class PluginCalls {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -24,9 +25,11 @@ public final class PluginCalls {
     private PluginCalls() {}
 
     /**
-     * @param kind of the plugin, as people call it
-     * @param task what the plugin is asked to do: {@code open /data/member/state}
-     * @throws ConfigException for a setting that the plugin refuses, and for its faults
+     * Runs a plugin call.
+     *
+     * @param kind the plugin kind, for error messages
+     * @param task the operation, such as {@code open /data/member/state}
+     * @throws ConfigException if the plugin rejects a setting or fails unexpectedly
      */
     public static <T> T run(String kind, Plugin plugin, String task, Supplier<T> call) {
         try {
@@ -39,7 +42,10 @@ public final class PluginCalls {
         }
     }
 
-    /** As {@code Settings} words it, with the name of whose setting it is. */
+    /**
+     * Returns whether an exception is a {@code Settings} validation error for this plugin, based on
+     * its message.
+     */
     private static boolean isSettingsError(Throwable thrown, Plugin plugin) {
         return thrown instanceof IllegalArgumentException
                 && thrown.getMessage() != null
@@ -52,7 +58,7 @@ public final class PluginCalls {
             String kind, Plugin plugin, String task, Throwable thrown) {
         LOG.log(
                 System.Logger.Level.DEBUG,
-                "a plugin failed",
+                "plugin failed",
                 LogFields.of("plugin", plugin.name(), "stacktrace", stackTrace(thrown)));
         PluginOrigin origin = PluginOrigin.of(plugin.getClass());
         return new ConfigException(
@@ -68,7 +74,7 @@ public final class PluginCalls {
                 thrown);
     }
 
-    /** What was thrown, and what was behind it, on one line. */
+    /** Describes an exception and its root cause on one line. */
     static String describe(Throwable thrown) {
         Throwable root = thrown;
         while (root.getCause() != null) root = root.getCause();
@@ -78,9 +84,9 @@ public final class PluginCalls {
 
     private static String remediation(Throwable thrown) {
         return thrown instanceof LinkageError
-                ? "something that it needs is missing or does not fit: install the plugin again, in"
-                        + " a version for this server and this machine"
-                : "see the documentation of the plugin, or choose another";
+                ? "a dependency is missing or incompatible: install the plugin again, in"
+                        + " a version built for this server and platform"
+                : "see the plugin's documentation, or choose another plugin";
     }
 
     private static String stackTrace(Throwable thrown) {

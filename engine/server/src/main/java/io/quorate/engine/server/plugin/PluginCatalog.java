@@ -21,9 +21,11 @@ final class PluginCatalog<P extends Plugin> {
     private final Map<String, P> byName = new TreeMap<>();
 
     /**
-     * @param kindName what people call it
-     * @param builtFor the version of the SPI that a plugin was compiled with
-     * @param version that of this server
+     * Creates an empty catalog.
+     *
+     * @param kindName the name of the kind, for messages
+     * @param builtFor returns the SPI version that a plugin was compiled against
+     * @param version the SPI version of this server
      */
     PluginCatalog(
             String kindName,
@@ -37,12 +39,12 @@ final class PluginCatalog<P extends Plugin> {
     }
 
     /**
-     * Adds what a loader has.
+     * Adds the plugins of a service loader.
      *
-     * @param source for messages
-     * @param isFromSource whether a class is of that place, not inherited from another
-     * @return how many there were
-     * @throws ConfigException for two of one name, and for one that cannot be used
+     * @param source the location being loaded, for messages
+     * @param isFromSource whether a class comes from that location rather than from a parent layer
+     * @return the number of plugins added
+     * @throws ConfigException if a name is duplicated or a plugin is unusable
      */
     int add(String source, ServiceLoader<P> loader, Predicate<Class<?>> isFromSource) {
         int before = byName.size();
@@ -54,7 +56,7 @@ final class PluginCatalog<P extends Plugin> {
             throw e;
         } catch (ServiceConfigurationError | LinkageError | RuntimeException e) {
             throw new ConfigException(
-                    "a %s plugin of %s cannot be made: %s; remove it, or install a version that fits this server, whose %s SPI is %s"
+                    "a %s plugin in %s cannot be instantiated: %s; remove it, or install a version compatible with this server, whose %s SPI version is %s"
                             .formatted(
                                     kindName, source, PluginCalls.describe(e), kindName, version),
                     e);
@@ -76,12 +78,12 @@ final class PluginCatalog<P extends Plugin> {
                                     version,
                                     required.major() == version.major()
                                             ? "a newer server, or an older version of the plugin"
-                                            : "a version of the plugin for it"));
+                                            : "a compatible version of the plugin"));
         }
         P other = byName.putIfAbsent(plugin.name(), plugin);
         if (other != null) {
             throw new ConfigException(
-                    "two %s plugins are called \"%s\": %s and %s; remove one of them"
+                    "two %s plugins are named \"%s\": %s and %s; remove one of them"
                             .formatted(
                                     kindName,
                                     plugin.name(),
@@ -98,13 +100,15 @@ final class PluginCatalog<P extends Plugin> {
         return service;
     }
 
-    /** All of them, by name. */
+    /** Returns all plugins, sorted by name. */
     Collection<P> all() {
         return byName.values();
     }
 
     /**
-     * @throws ConfigException for a name that is not there; the message lists those that are
+     * Returns a plugin by name.
+     *
+     * @throws ConfigException if it is not installed; the message lists the installed plugins
      */
     P find(String name) {
         P plugin = byName.get(name);
@@ -117,6 +121,7 @@ final class PluginCatalog<P extends Plugin> {
                 byName.isEmpty()
                         ? " No such plugin is installed"
                         : " Found: " + String.join(", ", byName.keySet());
-        throw new ConfigException("no " + kindName + " \"" + name + "\"" + suggestion + installed);
+        throw new ConfigException(
+                "unknown " + kindName + " plugin \"" + name + "\"" + suggestion + installed);
     }
 }

@@ -18,19 +18,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The jars of one plugin, as a {@link ModuleLayer} of their own above the server's.
+ * The jars of one plugin, loaded into their own {@link ModuleLayer} on top of the server's.
  *
- * @param path the folder
- * @param modules what the jars are, by name
+ * @param path the plugin's directory
+ * @param modules the names of its modules
  */
 record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
     private static final String SPI_PACKAGE_PREFIX = "io.quorate.spi.";
 
     /**
-     * The folders below a plugins directory, sorted. Hidden and empty ones are none; what looks
-     * like a plugin in the wrong place is refused, for nobody would notice that it is not loaded.
+     * Returns the sorted subdirectories of a plugin directory, skipping hidden and empty ones.
+     * Misplaced jars are rejected, because they would otherwise be silently ignored.
      *
-     * @param plugins may be missing
+     * @param plugins the plugin directory, which need not exist
      */
     static List<Path> listDirectories(Optional<Path> plugins) {
         if (plugins.isEmpty() || !Files.isDirectory(plugins.get())) return List.of();
@@ -41,7 +41,9 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
         if (entry.getFileName().toString().startsWith(".")) return false;
         if (isJar(entry)) {
             throw new ConfigException(
-                    entry + " has no folder: each plugin has one of its own, with all its jars");
+                    entry
+                            + " is not in a plugin subdirectory; put each plugin's jars into a"
+                            + " subdirectory of its own");
         }
         if (!Files.isDirectory(entry)) return false;
         List<Path> content = entries(entry);
@@ -50,7 +52,7 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
         throw new ConfigException(
                 "there is no jar in "
                         + entry
-                        + "; put the jars of the plugin right into it, or remove the folder");
+                        + "; put the plugin's jars directly into it, or remove the directory");
     }
 
     private static boolean isJar(Path path) {
@@ -66,7 +68,9 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
     }
 
     /**
-     * @throws ConfigException for jars that cannot be loaded, or that the server has itself
+     * Loads the jars of a directory.
+     *
+     * @throws ConfigException if they cannot be loaded or contain a copy of the SPI
      */
     static PluginLayer load(Path directory) {
         ModuleLayer serverLayer = PluginLayer.class.getModule().getLayer();
@@ -92,12 +96,15 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
                             + directory
                             + " cannot be loaded as a plugin: "
                             + e.getMessage()
-                            + "; remove the folder, or install the plugin again",
+                            + "; remove the directory, or install the plugin again",
                     e);
         }
     }
 
-    /** A provider of another copy's interface is none of the server's, and would not be found. */
+    /**
+     * Rejects a bundled copy of the SPI. A provider would implement that copy's interface and never
+     * be found.
+     */
     private static void rejectBundledSpi(Path directory, ModuleReference module) {
         boolean containsSpi =
                 module.descriptor().packages().stream()
@@ -107,16 +114,17 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
         throw new ConfigException(
                 "the plugin in "
                         + directory
-                        + " brings a copy of the SPI, in "
+                        + " bundles a copy of the SPI in "
                         + jar
-                        + "; the server has the SPI, and finds no plugin that uses another. Remove"
-                        + " it from the plugin: in Maven the SPI has the scope provided");
+                        + "; plugins must use the server's SPI. Remove it from the plugin:"
+                        + " in Maven, declare the SPI with scope provided");
     }
 
     /**
-     * A plugin may bring native code: users who can put jars there can run anything in this process
-     * anyway, and the JVM's own option reaches no module of a layer. Where the server itself has no
-     * native access, its plugins get none, and the JVM warns of them.
+     * Grants the plugin native access, because {@code --enable-native-access} does not apply to
+     * custom layers. This adds no risk: whoever can install jars can already run arbitrary code. If
+     * the server itself has no native access, plugins get none either, and the JVM prints a warning
+     * when they use it.
      */
     @SuppressWarnings("restricted")
     private static void enableNativeAccess(ModuleLayer.Controller controller) {

@@ -7,17 +7,20 @@ import java.security.CodeSource;
 import java.util.Optional;
 
 /**
- * Where a plugin comes from.
+ * The version and location of a plugin.
  *
- * @param version of its module, {@code unknown} when it names none
- * @param location of its jar or folder of classes
+ * @param version the module version, or {@code unknown}
+ * @param location the path of the jar or class directory
  */
 public record PluginOrigin(String version, String location) {
     public static PluginOrigin of(Class<?> type) {
         return new PluginOrigin(version(type), location(type));
     }
 
-    /** The last one or two folders of the location: {@code lib/}, {@code plugins/acme}. */
+    /**
+     * Returns the last one or two directories of the location, such as {@code lib/} or {@code
+     * plugins/acme}.
+     */
     String shortLocation() {
         Path parent = Path.of(location).getParent();
         if (parent == null || parent.getFileName() == null) return location;

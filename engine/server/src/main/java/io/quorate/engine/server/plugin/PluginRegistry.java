@@ -25,13 +25,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The plugins that are installed: those on the server's own module path, and those of one folder
- * each below a plugins directory, which become a {@link ModuleLayer} of their own and so may bring
- * libraries in versions that the server or other plugins have differently.
+ * The installed plugins: those on the server's module path, and one per subdirectory of the plugin
+ * directory. Each subdirectory becomes its own {@link ModuleLayer}, so a plugin can bundle library
+ * versions that differ from those of the server or of other plugins.
  *
- * <p>No plugin wins by its place: two of one name fail the load, and so does one that cannot be
- * made or was built for a version of the SPI that the server does not have, and a folder without
- * any. Nothing is opened here.
+ * <p>There is no precedence by location. Loading fails if two plugins of one kind have the same
+ * name, if a plugin cannot be instantiated or needs an unsupported SPI version, or if a
+ * subdirectory provides no plugin. The registry does not open any plugin.
  */
 public final class PluginRegistry {
     private final PluginCatalog<StorageProvider> storages =
@@ -64,8 +64,10 @@ public final class PluginRegistry {
     private PluginRegistry() {}
 
     /**
-     * @param plugins directory with one directory of jars for each plugin; it may be missing
-     * @throws ConfigException when what is installed cannot be used as it is
+     * Loads all plugins.
+     *
+     * @param plugins the directory with one subdirectory of jars per plugin; need not exist
+     * @throws ConfigException if an installed plugin is invalid
      */
     public static PluginRegistry load(Optional<Path> plugins) {
         PluginRegistry registry = new PluginRegistry();
@@ -76,7 +78,10 @@ public final class PluginRegistry {
         return registry;
     }
 
-    /** In a module of the server's, for ServiceLoader wants the caller to declare the use. */
+    /**
+     * Adds the plugins on the module path. Must be in this module, because {@link ServiceLoader}
+     * requires the caller to declare {@code uses}.
+     */
     private static <P extends Plugin> void collectBuiltIn(PluginCatalog<P> catalog) {
         ModuleLayer layer = PluginRegistry.class.getModule().getLayer();
         ServiceLoader<P> loader =
@@ -96,14 +101,14 @@ public final class PluginRegistry {
                         .map(catalog -> catalog.service().getName())
                         .collect(Collectors.joining(", "));
         throw new ConfigException(
-                "no plugin is in "
+                "no plugin found in "
                         + pluginLayer.path()
                         + ": none of its modules ("
                         + String.join(", ", pluginLayer.modules())
                         + ") provides one of "
                         + services
-                        + ". A module-info says so with: provides ... with ...; if this is no"
-                        + " plugin, remove the folder");
+                        + ". Declare the provider in module-info.java with provides ... with ...,"
+                        + " or remove the directory if it is not a plugin");
     }
 
     private static <P extends Plugin> int collect(
@@ -114,12 +119,12 @@ public final class PluginRegistry {
         return catalog.add(pluginLayer.path().toString(), loader, isFromLayer);
     }
 
-    /** All storage plugins, by name. */
+    /** Returns all storage plugins, sorted by name. */
     public List<StoragePlugin> storagePlugins() {
         return storages.all().stream().map(StoragePlugin::of).toList();
     }
 
-    /** All plugins of all kinds, for people: storage, transports, discovery, audit. */
+    /** Describes all plugins for display, in the order storage, transport, discovery, audit. */
     public List<PluginInfo> list() {
         Stream<PluginInfo> storage =
                 storagePlugins().stream()
@@ -136,10 +141,10 @@ public final class PluginRegistry {
     }
 
     /**
-     * Looks whether plugins are there.
+     * Checks that plugins are installed.
      *
-     * @param plugins each as {@code name} or {@code name:version}
-     * @throws ConfigException for the first that is missing, or there in another version
+     * @param plugins entries of the form {@code name} or {@code name:version}
+     * @throws ConfigException for the first one that is missing or has another version
      */
     public void require(List<String> plugins) {
         for (String requirement : plugins) {
@@ -154,18 +159,21 @@ public final class PluginRegistry {
             if (colon < 0 && !versions.isEmpty()) continue;
             if (versions.contains(requirement.substring(colon + 1))) continue;
             throw new ConfigException(
-                    "the configuration wants the plugin %s, %s; put it there by: etcd plugins install"
+                    "the configuration requires the plugin %s, %s; install it with etcd plugins install"
                             .formatted(
                                     requirement,
                                     versions.isEmpty()
                                             ? "which is not installed"
-                                            : "but installed is " + String.join(", ", versions)));
+                                            : "but the installed version is "
+                                                    + String.join(", ", versions)));
         }
     }
 
     /**
-     * @param part what the plugin must be able to hold
-     * @throws ConfigException for a name that is not there; the message lists those that are
+     * Returns a storage plugin by name.
+     *
+     * @param part the part that the plugin must implement
+     * @throws ConfigException if there is no such plugin; the message lists the installed ones
      */
     public StoragePlugin find(String name, Part part) {
         Map<String, StoragePlugin> candidates = new TreeMap<>();
@@ -182,37 +190,43 @@ public final class PluginRegistry {
                         ? " No such plugin is installed"
                         : " Found: " + describeByLocation(candidates.values());
         throw new ConfigException(
-                "no " + displayName(part) + " \"" + name + "\"" + suggestion + installed);
+                "unknown "
+                        + displayName(part)
+                        + " plugin \""
+                        + name
+                        + "\""
+                        + suggestion
+                        + installed);
     }
 
     /**
-     * The transport of this name.
+     * Returns a transport plugin by name.
      *
-     * @throws ConfigException for a name that is not there; the message lists those that are
+     * @throws ConfigException if it is not installed; the message lists the installed ones
      */
     public TransportProvider transport(String name) {
         return transports.find(name);
     }
 
     /**
-     * The discovery of this name.
+     * Returns a discovery plugin by name.
      *
-     * @throws ConfigException for a name that is not there; the message lists those that are
+     * @throws ConfigException if it is not installed; the message lists the installed ones
      */
     public DiscoveryProvider discovery(String name) {
         return discoveries.find(name);
     }
 
     /**
-     * The audit listeners of this name.
+     * Returns an audit plugin by name.
      *
-     * @throws ConfigException for a name that is not there; the message lists those that are
+     * @throws ConfigException if it is not installed; the message lists the installed ones
      */
     public AuditProvider audit(String name) {
         return audits.find(name);
     }
 
-    /** What people call a half of storage. */
+    /** Returns the name of a storage part for use in messages. */
     public static String displayName(Part part) {
         return switch (part) {
             case LOG -> "raft log";
@@ -232,11 +246,11 @@ public final class PluginRegistry {
     }
 
     /**
-     * A plugin of any kind, as {@code etcd plugins} shows it.
+     * A plugin of any kind, as shown by {@code etcd plugins}.
      *
-     * @param kind with the halves that a storage plugin can hold
-     * @param version of its module, {@code unknown} when it names none
-     * @param location of its jar or folder of classes
+     * @param kind the plugin kind, followed for storage plugins by the parts that they implement
+     * @param version the module version, or {@code unknown}
+     * @param location the path of the jar or class directory
      */
     public record PluginInfo(
             String name, String kind, String version, String description, String location) {
@@ -248,10 +262,10 @@ public final class PluginRegistry {
     }
 
     /**
-     * A storage plugin and where it comes from.
+     * A storage plugin and its origin.
      *
-     * @param version of its module, {@code unknown} when it names none
-     * @param location of its jar or folder of classes
+     * @param version the module version, or {@code unknown}
+     * @param location the path of the jar or class directory
      */
     public record StoragePlugin(StorageProvider provider, String version, String location) {
         private static StoragePlugin of(StorageProvider provider) {
@@ -263,7 +277,7 @@ public final class PluginRegistry {
             return provider.name();
         }
 
-        /** What it can hold: {@code log}, {@code state}, or both. */
+        /** Returns the implemented parts: {@code log}, {@code state} or both, comma-separated. */
         public String partNames() {
             return provider.parts().stream()
                     .map(part -> part.name().toLowerCase(Locale.ROOT))
@@ -272,15 +286,17 @@ public final class PluginRegistry {
         }
 
         /**
-         * @throws ConfigException for a setting that the plugin refuses, and for its faults
-         * @throws io.quorate.spi.storage.StorageException for a directory that cannot be opened
+         * Opens the Raft log.
+         *
+         * @throws ConfigException if the plugin rejects a setting or fails unexpectedly
+         * @throws io.quorate.spi.storage.StorageException if the directory cannot be opened
          */
         public RaftLog openLog(StorageEnv env) {
             String task = "open the raft log in " + env.directory();
             return PluginCalls.run("storage", provider, task, () -> provider.openLog(env));
         }
 
-        /** Opens the state; the errors are those of {@link #openLog}. */
+        /** Opens the state store. Throws the same exceptions as {@link #openLog}. */
         public StateStore openState(StorageEnv env) {
             String task = "open the state store in " + env.directory();
             return PluginCalls.run("storage", provider, task, () -> provider.openState(env));

@@ -1,8 +1,13 @@
 package io.quorate.engine.server.plugin;
 
-/** The version of an SPI; its rules are told in the package {@code io.quorate.spi.plugin}. */
+/**
+ * The version of an SPI. The compatibility rules are documented in the package {@code
+ * io.quorate.spi.plugin}.
+ */
 record SpiVersion(int major, int minor) {
-    /** Whether a server with this version has all that a plugin built for another one may call. */
+    /**
+     * Returns whether a server with this SPI version can run a plugin built against the given one.
+     */
     boolean supports(SpiVersion plugin) {
         return plugin.major == major && plugin.minor <= minor;
     }

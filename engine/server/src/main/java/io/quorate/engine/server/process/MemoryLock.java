@@ -15,10 +15,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Keeps the memory of the process in RAM (FL-13): what is in use now and what will be, the heap as
- * well as mapped files. Pages are locked when they are first touched, so that the heap does not
- * take its largest size at once. Load it only when it is asked for: it starts the foreign function
- * interface.
+ * Locks all current and future memory of the process in RAM, including the heap and mapped files.
+ * Pages are locked on first access, so the heap is not committed at its maximum size. Load this
+ * class only if needed, because it initializes the foreign function interface.
  */
 public final class MemoryLock {
     private static final int MCL_CURRENT = 1;
@@ -29,10 +28,10 @@ public final class MemoryLock {
     private MemoryLock() {}
 
     /**
-     * Locks all of it. A process that may lock some memory only would run into its limit later, in
-     * the middle of its work: it is refused at once.
+     * Locks the memory. A process with a finite limit on locked memory is rejected immediately,
+     * because it would otherwise fail later under load.
      *
-     * @throws ConfigException where the system does not let it
+     * @throws ConfigException if the memory cannot be locked
      */
     public static void lock() {
         try {
@@ -42,20 +41,22 @@ public final class MemoryLock {
             int errno = mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
             if (errno != 0) throw lockError("mlockall failed with errno " + errno, null);
         } catch (IOException e) {
-            throw lockError("this system does not tell how much memory may be locked", e);
+            throw lockError("cannot determine the limit on locked memory", e);
         }
     }
 
     /**
-     * @param limits lines of {@code /proc/self/limits}
-     * @param status lines of {@code /proc/self/status}
+     * Requires an unlimited {@code RLIMIT_MEMLOCK} or the {@code CAP_IPC_LOCK} capability.
+     *
+     * @param limits the lines of {@code /proc/self/limits}
+     * @param status the lines of {@code /proc/self/status}
      */
     static void checkLimit(List<String> limits, List<String> status) {
         String limit = value(limits, "Max locked memory").split(" +")[0];
         long capabilities = Long.parseUnsignedLong(value(status, "CapEff:"), 16);
         boolean privileged = (capabilities >>> CAP_IPC_LOCK & 1) != 0;
         if (privileged || limit.equals("unlimited")) return;
-        throw lockError("this process may lock " + limit + " bytes only", null);
+        throw lockError("locked memory is limited to " + limit + " bytes", null);
     }
 
     private static String value(List<String> lines, String name) {
@@ -63,20 +64,20 @@ public final class MemoryLock {
                 .filter(line -> line.startsWith(name))
                 .findFirst()
                 .map(line -> line.substring(name.length()).strip())
-                .orElseThrow(() -> lockError("this system does not tell its " + name, null));
+                .orElseThrow(() -> lockError("/proc/self does not report " + name, null));
     }
 
     private static ConfigException lockError(String reason, Throwable cause) {
         return new ConfigException(
                 "cannot lock memory (--memory-mlock): "
                         + reason
-                        + "; let it lock all (ulimit -l unlimited, LimitMEMLOCK=infinity in"
-                        + " systemd's unit, or the capability IPC_LOCK), or leave the flag out",
+                        + "; lift the limit (ulimit -l unlimited, LimitMEMLOCK=infinity in the"
+                        + " systemd unit, or the IPC_LOCK capability), or remove the flag",
                 cause);
     }
 
-    /** 0, or the error. */
-    @SuppressWarnings("restricted") // the scripts name this module in --enable-native-access
+    /** Calls {@code mlockall} and returns 0 or the {@code errno}. */
+    @SuppressWarnings("restricted") // the launch scripts list this module in --enable-native-access
     private static int mlockall(int flags) {
         Linker linker = Linker.nativeLinker();
         MemoryLayout state = Linker.Option.captureStateLayout();
@@ -94,7 +95,7 @@ public final class MemoryLock {
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {
-            throw new AssertionError("a system call throws nothing else", e);
+            throw new AssertionError("a downcall cannot throw a checked exception", e);
         }
     }
 }

@@ -7,19 +7,19 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
 
-/** Limits of the process that a member cannot live with, or not well. */
+/** Checks the request size limit and the process's file descriptor limit at start-up. */
 public final class ResourceLimits {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** Larger requests are allowed, with a warning (SE-41). */
+    /** Larger limits are allowed, but cause a warning. */
     private static final int RECOMMENDED_REQUEST_BYTES = 10 << 20;
 
     private ResourceLimits() {}
 
     /**
-     * Warns of settings that are not recommended.
+     * Logs a warning for limits outside the recommended range.
      *
-     * @throws ConfigException when the process may open too few files
+     * @throws ConfigException if the file descriptor limit is too low to run
      */
     public static void check(ServerConfig config) {
         int requestBytes = config.limits().maxRequestBytes();
@@ -39,9 +39,10 @@ public final class ResourceLimits {
     private static void checkFileDescriptors(int limit) {
         if (limit <= FileDescriptors.MIN_RESERVED) {
             throw new ConfigException(
-                    "file descriptor limit of etcd process is too low; please set higher: it is "
+                    "file descriptor limit of etcd process is too low; please set higher: the limit"
+                            + " is "
                             + limit
-                            + ", and has to be above "
+                            + " and must be above "
                             + FileDescriptors.MIN_RESERVED
                             + " (ulimit -n)");
         }

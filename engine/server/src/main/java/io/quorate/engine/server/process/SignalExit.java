@@ -8,20 +8,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Lets a process that has stopped in order die of the signal that asked it to, as etcd does
- * (EX-14). The JVM would exit with 143 instead, which service managers take for a failure.
+ * Terminates the process with the signal that triggered its graceful shutdown, as etcd does. The
+ * JVM would instead exit with status 143, which service managers treat as a failure.
  */
 public final class SignalExit {
-    /** The threads in which the JDK handles these signals, and their numbers on Linux. */
+    /** The names of the JDK's signal handler threads, with the Linux signal numbers. */
     private static final Map<String, Integer> SIGNAL_BY_THREAD_NAME =
             Map.of("SIGHUP handler", 1, "SIGINT handler", 2, "SIGTERM handler", 15);
 
     private SignalExit() {}
 
     /**
-     * Ends the process by the signal it has received, at once. To be called by the last shutdown
-     * hook. Returns when there was no signal, or when the system does not let it; the JVM's exit
-     * code then tells of the signal.
+     * Raises the received signal again, which terminates the process immediately. Call this from
+     * the last shutdown hook. Returns if no signal was received or it cannot be raised; the JVM's
+     * exit status then encodes the signal.
      */
     public static void reraise() {
         Optional<Integer> received =
@@ -33,12 +33,15 @@ public final class SignalExit {
             if (received.isPresent()) raise(received.get());
         } catch (Throwable e) {
             System.getLogger("io.quorate.engine.server")
-                    .log(System.Logger.Level.DEBUG, "the process outlived its signal", e);
+                    .log(System.Logger.Level.DEBUG, "failed to re-raise the shutdown signal", e);
         }
     }
 
-    /** With the system's default action, which the null pointer names, in place of the JVM's. */
-    @SuppressWarnings("restricted") // the scripts name this module in --enable-native-access
+    /**
+     * Replaces the JVM's handler with the default action ({@code SIG_DFL}, the null pointer) and
+     * raises the signal.
+     */
+    @SuppressWarnings("restricted") // the launch scripts list this module in --enable-native-access
     private static void raise(int signal) throws Throwable {
         var integer = ValueLayout.JAVA_INT;
         var address = ValueLayout.ADDRESS;

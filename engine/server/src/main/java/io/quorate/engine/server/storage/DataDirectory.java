@@ -24,9 +24,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The folders of a member: {@code member/log} and {@code member/state} in the data directory, for
- * its owner alone (DD-03). Looks first and writes later, so that a directory that is refused is
- * left as it was.
+ * The directories of a member, {@code member/log} and {@code member/state} in the data directory,
+ * accessible only to their owner. Validation precedes any write, so a rejected directory is left
+ * unchanged.
  */
 public final class DataDirectory {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -50,15 +50,15 @@ public final class DataDirectory {
         this.isNew = isNew;
     }
 
-    /** The folders of a member that does not exist yet; nothing is looked at. */
+    /** Returns the directories for a new member, without accessing the file system. */
     static DataDirectory ofNewMember(Path dataDir, Path log, Path state) {
         return new DataDirectory(dataDir, log, state, true);
     }
 
     /**
-     * Looks at what is there.
+     * Validates the data directory without modifying it.
      *
-     * @throws ConfigException for a directory that this server must not touch
+     * @throws ConfigException if this server must not use the directory
      */
     public static DataDirectory inspect(ServerConfig config) {
         Path dataDir = config.dataDir();
@@ -92,7 +92,7 @@ public final class DataDirectory {
         return new DataDirectory(dataDir, config.logDir(), config.stateDir(), isNew);
     }
 
-    /** Whether neither the log nor the state has ever been written. */
+    /** Returns whether both the log and the state directory are empty or absent. */
     public boolean isNew() {
         return isNew;
     }
@@ -105,12 +105,12 @@ public final class DataDirectory {
         return state;
     }
 
-    /** The file of a snapshot that etcd sends, while it is read. */
+    /** Returns the path of the temporary file for a snapshot received from an etcd member. */
     public Path incomingSnapshot() {
         return dataDir.resolve(MEMBER).resolve("incoming.db");
     }
 
-    /** Makes the folders that are missing, and warns of those that others may enter. */
+    /** Creates missing directories, and warns about existing ones that other users can access. */
     void create() {
         for (Path path : List.of(dataDir, log, state)) {
             try {
@@ -144,13 +144,16 @@ public final class DataDirectory {
                                 .formatted(path, permissions)));
     }
 
-    /** Data of etcd itself is not ours to open, and far too good to be overwritten. */
+    /**
+     * Rejects a data directory written by etcd, which this server cannot open and must not
+     * overwrite.
+     */
     private static void rejectEtcdData(ServerConfig config) {
         if (!isEtcdFormat(config.memberDir())) return;
         String converted = config.dataDir() + ".new";
         throw new ConfigException(
                 config.memberDir()
-                        + " was written by etcd; this server has a format of its own. Stop that"
+                        + " was written by etcd; this server uses a different storage format. Stop"
                         + " etcd, convert its data with \"etcdutl snapshot restore "
                         + config.dataDir()
                         + " --data-dir "
@@ -160,7 +163,7 @@ public final class DataDirectory {
                         + converted);
     }
 
-    /** Flags that tell {@code snapshot restore} of the members that this start was told of. */
+    /** Returns the {@code snapshot restore} flags that reproduce the configured membership. */
     private static String restoreFlags(ServerConfig config) {
         String members = config.bootstrap().initialCluster();
         if (members.isEmpty() || members.equals(SnapshotRestore.DEFAULT_CLUSTER)) return "";
@@ -174,25 +177,25 @@ public final class DataDirectory {
     }
 
     /**
-     * For tools that need no configuration.
+     * Validates a data directory for offline tools, which have no server configuration.
      *
-     * @throws ConfigException for a data directory of etcd's own, or an incomplete one
+     * @throws ConfigException if the directory was written by etcd or is incomplete
      */
     public static void requireQuorateFormat(Path dataDir) {
         requireComplete(dataDir);
         if (!isEtcdFormat(dataDir.resolve(MEMBER))) return;
         throw new ConfigException(
                 dataDir
-                        + " was written by etcd; use the tools of that etcd, or convert it with"
+                        + " was written by etcd; use etcd's own tools, or convert it with"
                         + " \"etcdutl snapshot restore "
                         + dataDir
                         + " --data-dir NEW\"");
     }
 
     /**
-     * Rejects a WAL directory whose files the next start would take for something else.
+     * Rejects a WAL directory whose files the next start would mistake for other data.
      *
-     * @throws ConfigException if it has a name that is reserved in the data directory
+     * @throws ConfigException if it lies under a reserved name in the data directory
      */
     static void requireSeparateLog(Path dataDir, Path logDir) {
         Path data = dataDir.toAbsolutePath().normalize();
@@ -200,7 +203,7 @@ public final class DataDirectory {
         if (Stream.of("member/state", "member/snap", PROXY, StagedDataDirectory.STAGING)
                 .anyMatch(reserved -> log.startsWith(data.resolve(reserved)))) {
             throw new ConfigException(
-                    "the WAL directory %s overlaps the data in %s; name a separate one"
+                    "the WAL directory %s overlaps the data in %s; use a separate directory"
                             .formatted(logDir, dataDir));
         }
     }
@@ -216,21 +219,24 @@ public final class DataDirectory {
                         + " to start without its data");
     }
 
-    /** Returns whether etcd wrote a member directory. {@code --wal-dir} may put our log in wal. */
+    /**
+     * Returns whether a member directory was written by etcd. A {@code wal} subdirectory alone is
+     * not proof, because {@code --wal-dir} may point there.
+     */
     private static boolean isEtcdFormat(Path memberDir) {
         Set<String> names = names(memberDir);
         return names.contains("snap")
                 || !names.contains("state") && !contents(memberDir.resolve("wal")).isEmpty();
     }
 
-    /** Returns the names in a directory, without the {@code lost+found} of a mount point. */
+    /** Returns the names in a directory, excluding the {@code lost+found} of a mount point. */
     static Set<String> contents(Path directory) {
         Set<String> names = new TreeSet<>(names(directory));
         names.remove("lost+found");
         return names;
     }
 
-    /** The names in a folder, none for a folder that is not there. */
+    /** Returns the names in a directory, or an empty set if it does not exist. */
     public static Set<String> names(Path path) {
         try (Stream<Path> entries = Files.list(path)) {
             Set<String> names = new TreeSet<>();

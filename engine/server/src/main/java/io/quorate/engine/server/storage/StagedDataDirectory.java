@@ -19,12 +19,12 @@ import java.util.UUID;
  *
  * <p>The command writes to {@code member.incomplete} inside the data directory, which may therefore
  * be a mount point, and {@link #commit} renames that to {@code member}. A member does not start
- * while {@code member.incomplete} exists; it would otherwise start empty and with auth off. The
- * next command with the same target discards the content and begins again.
+ * while {@code member.incomplete} exists; it would otherwise start empty and with auth disabled.
+ * The next command with the same target discards the content and starts over.
  *
  * <p>A separate WAL directory may be on another file system, so it is written in place before the
- * rename. An empty file of the same random name in both directories proves that its content belongs
- * to the unfinished command. Without that proof it is never deleted.
+ * rename. An empty token file with the same random name in both directories proves that its content
+ * belongs to the unfinished command. Without that proof, it is never deleted.
  */
 public final class StagedDataDirectory implements AutoCloseable {
     /** Name of the staging directory in the data directory. */
@@ -41,7 +41,7 @@ public final class StagedDataDirectory implements AutoCloseable {
     private final boolean dataDirExisted;
     private final String token;
     private AutoCloseable lock;
-    private boolean started; // this command or an earlier one began to write
+    private boolean started; // this command or an earlier one has started writing
     private boolean committed;
 
     private StagedDataDirectory(Path dataDir, Optional<Path> walDir) {
@@ -68,8 +68,8 @@ public final class StagedDataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns a target that is not empty, if there is one. What an unfinished command left does not
-     * count, and neither does the {@code lost+found} of a mount point.
+     * Returns the first non-empty target directory, if any. Leftovers of an unfinished command and
+     * the {@code lost+found} of a mount point are ignored.
      */
     public static Optional<Path> occupied(Path dataDir, Optional<Path> walDir) {
         StagedDataDirectory target = new StagedDataDirectory(dataDir, walDir);
@@ -78,9 +78,9 @@ public final class StagedDataDirectory implements AutoCloseable {
     }
 
     /**
-     * Reserves the target: from now on no member starts on it. Call this before any slow work.
+     * Locks the target, after which no member can start on it. Call this before any slow work.
      *
-     * @param walDir directory of the log if it is not the default one
+     * @param walDir a separate WAL directory, if any
      * @throws ConfigException if a target is {@link #occupied}, or another command is writing to it
      */
     public static StagedDataDirectory claim(Path dataDir, Optional<Path> walDir)
@@ -88,7 +88,7 @@ public final class StagedDataDirectory implements AutoCloseable {
         StagedDataDirectory target = new StagedDataDirectory(dataDir, walDir);
         if (target.dataDir.normalize().startsWith(target.logDir.normalize())) {
             throw new ConfigException(
-                    "the WAL directory %s is or contains the data directory; name a separate one"
+                    "the WAL directory %s is or contains the data directory; use a separate directory"
                             .formatted(target.logDir));
         }
         walDir.ifPresent(log -> DataDirectory.requireSeparateLog(dataDir, log));
@@ -98,7 +98,10 @@ public final class StagedDataDirectory implements AutoCloseable {
             target.lock = new NioFileIo().lock(target.staging.resolve(LOCK));
         } catch (StorageException.LockedException e) {
             throw new ConfigException(
-                    "another command is writing to " + dataDir + "; wait for it, or stop it", e);
+                    "another command is writing to "
+                            + dataDir
+                            + "; wait for it to finish, or stop it",
+                    e);
         }
         try {
             // Another command may have committed between the check and the lock.
@@ -115,7 +118,7 @@ public final class StagedDataDirectory implements AutoCloseable {
         Optional<Path> occupied = occupied(dataDir, walDir);
         if (occupied.isEmpty()) return;
         throw new ConfigException(
-                occupied.get() + " is not empty; name a directory that is, or is not there yet");
+                occupied.get() + " is not empty; use an empty or nonexistent directory");
     }
 
     private boolean isDataDirOccupied() {
@@ -136,8 +139,8 @@ public final class StagedDataDirectory implements AutoCloseable {
     }
 
     /**
-     * Discards what an earlier command left and creates empty directories for the log and the
-     * state. Once this is called, a failure leaves the target in a state that no member starts on.
+     * Discards the leftovers of an earlier command and creates empty log and state directories.
+     * After this call, a failure leaves the target in a state in which no member can start.
      */
     public DataDirectory begin() throws IOException {
         started = true;
@@ -158,7 +161,7 @@ public final class StagedDataDirectory implements AutoCloseable {
         DurableFiles.syncDirectory(directory);
     }
 
-    /** Publishes the data directory, durable on return. Both stores must be closed. */
+    /** Publishes the data directory atomically and durably. Both stores must be closed. */
     public void commit() throws IOException {
         DurableFiles.publish(staging, member);
         committed = true;
@@ -168,7 +171,7 @@ public final class StagedDataDirectory implements AutoCloseable {
         if (separateLog) Files.deleteIfExists(logDir.resolve(token));
     }
 
-    /** Frees the space of an unfinished copy. The staging directory and the tokens stay. */
+    /** Deletes an unfinished copy, except for the staging directory and the token files. */
     private void discard() throws IOException {
         for (String name : DataDirectory.contents(staging)) {
             if (name.equals(LOCK) || name.equals(token)) continue;

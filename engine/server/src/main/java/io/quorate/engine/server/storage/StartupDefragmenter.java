@@ -7,7 +7,7 @@ import io.quorate.spi.storage.StateStore;
 
 import java.util.Map;
 
-/** The defragmentation before a member starts, where that wins enough (FL-98). */
+/** Defragments the state store at start-up if enough space can be reclaimed. */
 public final class StartupDefragmenter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
     private static final int MIB_SHIFT = 20;
@@ -15,11 +15,13 @@ public final class StartupDefragmenter {
     private StartupDefragmenter() {}
 
     /**
-     * @param megabytes MiB on disk, at least 1, below which it is not worth while
-     * @throws io.quorate.spi.storage.StorageException when the store cannot
+     * Defragments if the threshold is reached.
+     *
+     * @param megabytes the minimum reclaimable space in MiB, at least 1
+     * @throws io.quorate.spi.storage.StorageException if defragmentation fails
      */
     public static void run(StateStore state, long megabytes) {
-        // Too large a number is never reached, whatever it overflows to.
+        // Clamp the threshold, so that a huge value cannot overflow.
         long threshold = Math.min(megabytes, Long.MAX_VALUE >> MIB_SHIFT) << MIB_SHIFT;
         if (state.sizeOnDisk() - state.sizeInUse() < threshold) {
             Map<String, Object> fields = sizes(state);

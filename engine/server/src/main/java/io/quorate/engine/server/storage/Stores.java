@@ -17,6 +17,8 @@ import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +34,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
-/** The two halves of a member's storage, open, and what their plugins get from the server. */
+/** The open Raft log and state store of a member, and the environment that their plugins run in. */
 public final class Stores implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
     private static final Duration LOCK_RETRY_INTERVAL = Duration.ofMillis(100);
@@ -50,17 +52,16 @@ public final class Stores implements AutoCloseable {
     }
 
     /**
-     * Opens both halves, side by side, and waits for a directory that another process still holds
-     * (DD-08).
+     * Opens the log and the state concurrently, waiting if another process still locks a directory.
      *
-     * <p>A new state is created only after the log is open and known to be unused. Therefore no
-     * crash leaves a state without a log, or a used log without a state, and both are rejected.
+     * <p>A new state is created only after the log is open and known to be unused. No crash can
+     * therefore leave a state without a log, or a used log without a state, and both cases are
+     * rejected.
      *
-     * @param timings receives what backends time
-     * @param failures receives what backends find outside a call
-     * @throws ConfigException for a plugin that is not there, a setting that it refuses, and its
-     *     faults
-     * @throws StorageException for a directory that cannot be opened; nothing stays open then
+     * @param timings receives latencies measured by the backends
+     * @param failures receives background failures of the backends
+     * @throws ConfigException if a plugin is not installed, rejects a setting or fails unexpectedly
+     * @throws StorageException if a directory cannot be opened; nothing is left open
      */
     public static Stores open(
             ServerConfig.Storage config,
@@ -127,13 +128,13 @@ public final class Stores implements AutoCloseable {
         }
     }
 
-    /** Returns whether a durable plugin has no stamp in its directory. */
+    /** Returns whether a durable plugin has no format marker in its directory. */
     private static boolean isMissing(StoragePlugin plugin, Path directory) {
         try {
             return plugin.provider().capabilities().durable()
                     && FormatMarker.find(new NioFileIo(), directory).isEmpty();
         } catch (IOException e) {
-            throw StorageException.of("cannot read the stamp of " + directory, e);
+            throw StorageException.of("cannot read the STAMP file in " + directory, e);
         }
     }
 
@@ -160,7 +161,7 @@ public final class Stores implements AutoCloseable {
         return log;
     }
 
-    /** Whether nothing was ever written but, perhaps, whose log it is. */
+    /** Returns whether nothing has been written except, possibly, the member's identity. */
     public boolean isUninitialized() {
         return FirstStartValidator.isPending(log, state.applied());
     }
@@ -169,7 +170,7 @@ public final class Stores implements AutoCloseable {
         return state;
     }
 
-    /** Closes log and state too, whether somebody has done so or not. */
+    /** Also closes the log and the state, which may already be closed. */
     public void closeAll() {
         try (state) {
             log.close();
@@ -178,7 +179,7 @@ public final class Stores implements AutoCloseable {
         }
     }
 
-    /** To be called after log and state have been closed, which is up to the replica. */
+    /** Stops the background executor. The node must already have closed the log and the state. */
     @Override
     public void close() {
         background.shutdown();
@@ -193,12 +194,12 @@ public final class Stores implements AutoCloseable {
         }
     }
 
-    private static boolean close(StateStore store) {
+    private static boolean close(@Nullable StateStore store) {
         if (store != null) store.close();
         return store != null;
     }
 
-    /** The settings of a plugin for one half. */
+    /** Returns a plugin's settings for one part. */
     public static Settings settings(ServerConfig.Storage config, StoragePlugin plugin, Part part) {
         Map<String, String> values = config.settings().getOrDefault(plugin.name(), Map.of());
         return new Settings(
@@ -207,8 +208,8 @@ public final class Stores implements AutoCloseable {
     }
 
     /**
-     * The settings meant for one half: {@code log.x} and {@code state.x} are for the log and for
-     * the state, which know them as {@code x}; others are for both.
+     * Selects the settings for one part. {@code log.x} and {@code state.x} apply to only that part,
+     * under the name {@code x}; all others apply to both.
      */
     static Map<String, String> settingsForPart(Map<String, String> values, Part part) {
         Map<String, String> result = new TreeMap<>();
@@ -223,7 +224,7 @@ public final class Stores implements AutoCloseable {
         return result;
     }
 
-    /** A setting for a plugin that is not used is a slip, most likely in the plugin's name. */
+    /** Rejects settings for an unused plugin, which usually indicate a misspelled plugin name. */
     private static void rejectUnusedSettings(ServerConfig.Storage config, PluginRegistry plugins) {
         for (String name : config.settings().keySet()) {
             if (name.equals(config.log()) || name.equals(config.state())) continue;
@@ -233,16 +234,20 @@ public final class Stores implements AutoCloseable {
                     "--storage-setting names plugin \""
                             + name
                             + "\", which "
-                            + (installed ? "holds neither the log nor the state" : "is not there")
-                            + "; the log is in \""
+                            + (installed
+                                    ? "stores neither the log nor the state"
+                                    : "is not installed")
+                            + "; the log uses \""
                             + config.log()
-                            + "\" and the state in \""
+                            + "\" and the state uses \""
                             + config.state()
                             + "\"");
         }
     }
 
-    /** A plugin that keeps nothing would not even notice the data of another. */
+    /**
+     * Rejects a non-durable plugin on a non-empty directory, whose data it would silently ignore.
+     */
     private static void checkVolatile(StoragePlugin plugin, Part part, Path directory) {
         if (plugin.provider().capabilities().durable()) return;
         if (!DataDirectory.names(directory).isEmpty()) {
@@ -252,23 +257,23 @@ public final class Stores implements AutoCloseable {
                             + describeWriter(directory)
                             + ", which plugin \""
                             + plugin.name()
-                            + "\" cannot read: it keeps nothing when the process ends. Choose the"
+                            + "\" cannot read because it does not persist data; choose the"
                             + " plugin that wrote the data, or another --data-dir");
         }
         LOG.log(
                 System.Logger.Level.WARNING,
-                "this storage plugin keeps nothing when the process ends; use it for tests only",
+                "storage plugin does not persist data; use it only for tests",
                 LogFields.of("plugin", plugin.name(), "part", PluginRegistry.displayName(part)));
     }
 
-    /** The plugin that wrote a directory, as far as that tells. */
+    /** Returns a message fragment that names the plugin that wrote a directory, if it is known. */
     private static String describeWriter(Path directory) {
         try {
             return FormatMarker.find(new NioFileIo(), directory)
                     .map(marker -> " of plugin \"" + marker.plugin() + "\"")
                     .orElse("");
         } catch (IOException | StorageException e) {
-            return ""; // the data is refused in any case
+            return ""; // the directory is rejected in any case
         }
     }
 
@@ -288,8 +293,9 @@ public final class Stores implements AutoCloseable {
     }
 
     /**
-     * Opens once nobody else holds the directory. An older process of a member often still runs
-     * when systemd or an operator starts the next, so this waits, and says for what.
+     * Opens a store, retrying while another process locks its directory and logging a warning if
+     * that takes long. A member's previous process is often still running when systemd or an
+     * operator starts the next.
      */
     private static <T> T openWhenUnlocked(Path directory, Supplier<T> opener) {
         long start = System.nanoTime();
@@ -319,7 +325,7 @@ public final class Stores implements AutoCloseable {
         }
     }
 
-    /** What a plugin gets from the server. */
+    /** The environment passed to a storage plugin. */
     public record Env(
             Path directory,
             Settings settings,

@@ -65,13 +65,15 @@ class InitialMembershipTest {
                 assertThrows(ConfigException.class, () -> parsed.validate(urls)).getMessage());
     }
 
-    /** Names and addresses of one host are the same URL. */
+    /** URLs with the name and with the address of the same host are equivalent. */
     @Test
     @Tag("CS-04")
     @Tag("SD-21")
     void hostNamesAreComparedByResolvedAddress() throws Exception {
         InetAddress self = InetAddress.getLocalHost();
-        assumeFalse(self.getHostName().equals("localhost"), "this host has no name of its own");
+        assumeFalse(
+                self.getHostName().equals("localhost"),
+                "this host has no name other than localhost");
         String address = InetAddress.getByName(self.getHostName()).getHostAddress();
         String byAddress = "http://" + MemberUrl.hostPort(address, 2380);
         String byName = "http://" + self.getHostName() + ":2380";

@@ -38,7 +38,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
 
-/** What travels in which half of a snapshot. MixedLifeTest exchanges them with a real etcd. */
+/**
+ * Tests which data travels in the JSON part of a snapshot and which in the bbolt file. {@code
+ * MixedClusterSoakIT} exchanges snapshots with a real etcd.
+ */
 final class EtcdSnapshotFormatTest {
     private static final long LEARNER = -2;
     private static final ConfState RAFT =
@@ -109,9 +112,9 @@ final class EtcdSnapshotFormatTest {
     @Test
     void inconsistentSnapshotIsRejected() {
         apply(new Command.ClusterVersion("3.7.0"));
-        assertRejected("came with a file of index", sender.applied().index() - 1);
+        assertRejected("has a database file at the later index", sender.applied().index() - 1);
         add(4);
-        assertRejected("its sender's Raft has", sender.applied().index());
+        assertRejected("the sender's Raft configuration is", sender.applied().index());
         apply(new Command.ClusterVersion("3.8.0"));
         assertRejected("upgrade this member", sender.applied().index());
     }

@@ -25,14 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Fuzz targets for membership data from peers, and for the output of a key transformer. */
+/** Fuzz targets for membership data from peers and for the output of a key transformer. */
 class ServerFuzzTest {
     private static final List<Member> MEMBERS =
             List.of(
                     new Member(1, "a", List.of("http://a:2380"), List.of("http://a:2379"), false),
                     new Member(-2, "", List.of("http://b:2380"), List.of(), true));
 
-    /** The response to {@code GET /members}, which {@code ClusterProbe} reads. */
+    /**
+     * Treats the input as the response to {@code GET /members}, which {@code ClusterProbe} reads.
+     */
     @FuzzTarget(rejects = StorageException.CorruptionException.class, saveGenerated = false)
     void members(byte[] input) {
         byte[] written = MemberJson.writeList(MemberJson.readList(input));
@@ -45,7 +47,7 @@ class ServerFuzzTest {
         return List.of(MemberJson.writeList(MEMBERS));
     }
 
-    /** Each line is the path of a file in the v2 store and, after a space, its value. */
+    /** Treats each input line as a v2 store path, a space and a value. */
     @FuzzTarget(
             rejects = {IllegalArgumentException.class, StorageException.CorruptionException.class},
             saveGenerated = false)

@@ -40,7 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** The audit log of a member, in a file and with a vendor's plugin. */
+/** Tests audit logging to a file and to a third-party plugin. */
 @Timeout(120)
 class AuditTest {
     @TempDir Path directory;
@@ -118,7 +118,7 @@ class AuditTest {
     @Test
     void invalidAuditConfigFailsStartBeforeAnyWrite() throws Exception {
         Path file = directory.resolve("audit.log");
-        assertTrue(startError(config(file, Map.of())).startsWith("no audit \"acme\""));
+        assertTrue(startError(config(file, Map.of())).startsWith("unknown audit plugin \"acme\""));
         TestPluginBuilder.audit().install(directory.resolve("plugins"), "acme");
         assertTrue(
                 startError(config(file, Map.of("topic", "a")))

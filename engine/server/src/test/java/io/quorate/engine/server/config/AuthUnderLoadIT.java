@@ -75,16 +75,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Auth goes on and off, users and roles change, and members restart, all while clients write
- * thousands of times a second. A member that decides otherwise than the others about one write
- * would never have their hash again.
+ * Toggles auth, changes users and roles, and restarts members while clients write thousands of
+ * times per second. If one member authorized a single write differently from the others, their
+ * hashes would diverge permanently.
  *
- * <p>Changes and restarts are paced by writes and not by time, so that there are as many writes
- * around each on a slow machine. A change ends all tokens; clients that were given no time to use a
- * new one would do nothing but log in.
+ * <p>Changes and restarts are paced by write count rather than by time, so that a slow machine sees
+ * as many writes around each. A change invalidates all tokens, and without this pacing clients
+ * would do nothing but log in.
  *
- * <p>{@code -Dquorate.auth.seconds} makes it longer; {@code -Dquorate.auth.seed} replays the order
- * of changes, if not their moments.
+ * <p>{@code -Dquorate.auth.seconds} extends the run. {@code -Dquorate.auth.seed} replays the order
+ * of the changes, but not their timing.
  */
 @Timeout(3600)
 class AuthUnderLoadIT {
@@ -94,7 +94,7 @@ class AuthUnderLoadIT {
     private static final int RESPONSES_BETWEEN_CHANGES = 400;
     private static final int WRITES_BETWEEN_RESTARTS = 2000;
 
-    /** Checkpoints so often that a member that was away gets the state of another. */
+    /** Checkpoints so often that a restarted member needs a snapshot from the leader. */
     private static final Raft FREQUENT_CHECKPOINTS =
             new Raft(300, 50, Duration.ofMillis(100), Duration.ofSeconds(1), true, true);
 
@@ -148,7 +148,7 @@ class AuthUnderLoadIT {
             long cpuStart = cpuNanos();
             long start = System.nanoTime();
             long end = start + TimeUnit.SECONDS.toNanos(SECONDS);
-            // A slow machine takes as long as it needs to have seen a little of everything.
+            // A slow machine runs longer, until every kind of event has occurred.
             while (System.nanoTime() - end < 0 || !hasEnoughCoverage(writers)) {
                 restart(List.copyOf(STORAGES.keySet()).get(random.nextInt(STORAGES.size())));
                 long target = writes.get() + WRITES_BETWEEN_RESTARTS;
@@ -176,12 +176,12 @@ class AuthUnderLoadIT {
         return writes.get() + rejections.get();
     }
 
-    /** A rate says nothing without how much of the processors there was for it. */
+    /** Prints the write rate together with the CPU usage, without which it cannot be compared. */
     private void report(long nanos, long cpuNanos) {
         long total = writes.get();
         System.out.printf(
-                "%d writes (%d/s), %d refused; %d changes of users and roles; %d restarts;"
-                        + " by %.2f processors%n",
+                "%d writes (%d/s), %d rejected; %d user and role changes; %d restarts;"
+                        + " %.2f CPUs used%n",
                 total,
                 total * 1_000_000_000L / nanos,
                 rejections.get(),
@@ -264,7 +264,10 @@ class AuthUnderLoadIT {
                 .build();
     }
 
-    /** An election, or a disk that stalls, may cost any call its answer. */
+    /**
+     * Creates the users and roles. Each request is retried, because an election or a disk stall can
+     * make it fail.
+     */
     private void prepare(Client root) {
         awaitCondition(() -> createsOrExists(root, AuthGrpc.getUserAddMethod(), user("root")));
         awaitCondition(
@@ -288,7 +291,10 @@ class AuthUnderLoadIT {
         return AuthRoleAddRequest.newBuilder().setName("r").build();
     }
 
-    /** Each change may be in vain: an earlier one may have been done though it failed. */
+    /**
+     * Applies random auth changes. Any of them may be rejected, because an earlier one may have
+     * taken effect despite reporting failure.
+     */
     private void changeUsersAndRoles(Client root) {
         while (!stopped) {
             long target = responseCount() + RESPONSES_BETWEEN_CHANGES;
@@ -345,7 +351,7 @@ class AuthUnderLoadIT {
         }
     }
 
-    /** A user goes and comes again, or the role does. */
+    /** Deletes and recreates either a user or the role. */
     private boolean recreateUserOrRole(Client root, String name) {
         if (random.nextBoolean()) {
             var delete = AuthUserDeleteRequest.newBuilder().setName(name).build();
@@ -393,14 +399,14 @@ class AuthUnderLoadIT {
     private static void awaitCondition(BooleanSupplier condition) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
         while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - end < 0, "it never came to be");
+            assertTrue(System.nanoTime() - end < 0, "timed out waiting for condition");
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
     // ---- writers
 
-    /** Writes ever greater numbers to a key of its own, through a client that it shares. */
+    /** Writes increasing numbers to its own key through a shared client. */
     private final class Writer implements Runnable {
         final String key;
         final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
@@ -428,16 +434,18 @@ class AuthUnderLoadIT {
                         rejected.add(number);
                         rejections.incrementAndGet();
                     }
-                    // Nobody knows.
+                    // The outcome is unknown.
                     default -> {}
                 }
             }
         }
     }
 
-    // ---- the judge
+    // ---- verification
 
-    /** What was answered is what has happened, no more and no less. */
+    /**
+     * Checks that the history contains every acknowledged write, in order, and no rejected write.
+     */
     private void verifyHistory(Client root, List<Writer> writers) {
         Map<String, List<Long>> history = new TreeMap<>();
         var watchRequest =
@@ -462,15 +470,18 @@ class AuthUnderLoadIT {
             assertEquals(
                     values.stream().sorted().distinct().toList(),
                     values,
-                    "in order, and each once");
-            assertTrue(Set.copyOf(values).containsAll(writer.acknowledged), "a write is lost");
+                    "writes must be in order and unique");
+            assertTrue(
+                    Set.copyOf(values).containsAll(writer.acknowledged),
+                    "an acknowledged write was lost");
             for (long value : values) {
-                assertFalse(writer.rejected.contains(value), "a refused write was done: " + value);
+                assertFalse(
+                        writer.rejected.contains(value), "a rejected write was applied: " + value);
             }
         }
     }
 
-    /** Keys, users, roles and all else: the same on every member. */
+    /** Waits until all members have identical keys, users, roles and other state. */
     private void awaitConvergence() {
         awaitCondition(() -> {
             Set<String> states = ConcurrentHashMap.newKeySet();

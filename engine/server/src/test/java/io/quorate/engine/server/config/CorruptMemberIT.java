@@ -32,7 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** A member whose data differs from that of the others is found. */
+/** Tests the detection of a member whose data has diverged from the others'. */
 final class CorruptMemberIT extends ClusterTestBase {
     @Test
     @Tag("PE-03")
@@ -61,7 +61,7 @@ final class CorruptMemberIT extends ClusterTestBase {
                 rejected.getMessage());
     }
 
-    /** The leader asks the others for their hashes, again and again. */
+    /** The leader periodically compares the hashes of all members. */
     @Test
     @Tag("PE-03")
     @Tag("SE-65")
@@ -85,7 +85,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         assertEquals(Set.of(corrupt), Set.copyOf(servers.get(0).node().state().alarms()));
     }
 
-    /** Changes the value of a key in the state of a member that is down. */
+    /** Modifies a value in the state of a stopped member. */
     private static void corruptValue(Path dataDir) throws IOException {
         try (OfflineState offline =
                 OfflineState.open(dataDir, Optional.empty(), Map.of(), Duration.ofSeconds(5))) {
@@ -95,7 +95,8 @@ final class CorruptMemberIT extends ClusterTestBase {
                     Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
                 assertTrue(cursor.next());
                 byte[] record = cursor.value().clone();
-                // The value is the last field of the row but perhaps one.
+                // Find the value by searching, because it is not always the last field of the
+                // record.
                 record[new String(record, StandardCharsets.ISO_8859_1).indexOf("value")] = 'V';
                 batch.put(Keyspaces.KEY, cursor.key(), record);
             }

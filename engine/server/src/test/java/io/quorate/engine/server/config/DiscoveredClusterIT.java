@@ -26,11 +26,11 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Members that do not know each other's addresses found a cluster. */
+/** Tests bootstrapping a cluster whose members do not know each other's addresses in advance. */
 final class DiscoveredClusterIT extends ClusterTestBase {
     private static final Set<String> NAMES = new TreeSet<>(List.of("a", "b", "c"));
 
-    /** DNS turns the records round with each answer; names of members are in none. */
+    /** The DNS server rotates the records with each response, and they contain no member names. */
     @Test
     @Tag("DN-04")
     @Tag("DN-08")
@@ -70,7 +70,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
                 assertThrows(ConfigException.class, () -> EtcdServer.start(fourth)).getMessage();
         assertTrue(message.contains("(discovery: cluster is full)"), message);
 
-        // A member that has data finds the others without the service.
+        // A member with data restarts without the discovery service.
         service.close();
         servers.getFirst().close();
         EtcdServer again = start(config("a", bootstrap));
@@ -78,7 +78,9 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         assertEquals("value", get(again, "key"));
     }
 
-    /** At the same time, for none is there before the others are. */
+    /**
+     * Starts all members concurrently, because each start blocks until the others have registered.
+     */
     private List<EtcdServer> startAll(Bootstrap bootstrap) throws Exception {
         List<CompletableFuture<EtcdServer>> starting = new ArrayList<>();
         for (String name : NAMES) {

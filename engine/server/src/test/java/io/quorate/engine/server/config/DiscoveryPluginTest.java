@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** A member that a foreign plugin brings to its cluster. */
+/** Tests bootstrapping with a third-party discovery plugin. */
 @Timeout(120)
 class DiscoveryPluginTest {
     private static final String FIND = "public Founders find(DiscoveryEnv env)";
@@ -37,7 +37,10 @@ class DiscoveryPluginTest {
 
     @TempDir Path directory;
 
-    /** It knows addresses only, gives its own token, and is gone at the next start. */
+    /**
+     * The plugin knows only addresses, supplies its own token, and is uninstalled before the second
+     * start.
+     */
     @Test
     @Tag("CS-03")
     void pluginIsUsedOnlyOnFirstStartAndMayAssignNames() throws Exception {
@@ -72,7 +75,7 @@ class DiscoveryPluginTest {
                 startError(config("plugins", Map.of())));
         assertTrue(
                 startError(config("none", Map.of()))
-                        .startsWith("no discovery \"acme\". Found: dns, static"));
+                        .startsWith("unknown discovery plugin \"acme\". Found: dns, static"));
     }
 
     private static String startError(ServerConfig config) {

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Starts of a server whose plugins are wrong, or are told something wrong: one line says what. */
+/** Checks that a faulty or misconfigured plugin fails the start with a one-line explanation. */
 @Tag("T32")
 @Timeout(120)
 class FaultyPluginTest {
@@ -74,7 +74,9 @@ class FaultyPluginTest {
         assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
     }
 
-    /** The lock of a half that was left open would make this process wait for itself for ever. */
+    /**
+     * A store left open would keep its lock, and the next start in this process would wait forever.
+     */
     @Test
     void stateStoreIsClosedWhenLogFailsToOpen() throws Exception {
         TestPluginBuilder.storage()
@@ -117,7 +119,7 @@ class FaultyPluginTest {
         assertTrue(
                 startError(storage("file", "file", settings))
                         .startsWith(
-                                "--storage-setting names plugin \"xodus\", which holds neither"));
+                                "--storage-setting names plugin \"xodus\", which stores neither"));
     }
 
     @Test
@@ -125,7 +127,7 @@ class FaultyPluginTest {
         TestPluginBuilder.storage().install(plugins(), "one");
         TestPluginBuilder.storage().install(plugins(), "two");
         String message = startError(storage("file", "file", Map.of()));
-        assertTrue(message.startsWith("two storage plugins are called \"acme\": "), message);
+        assertTrue(message.startsWith("two storage plugins are named \"acme\": "), message);
     }
 
     @Test

@@ -33,7 +33,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Where a member listens: a port that no flag names is one that nobody guards. */
+/**
+ * Checks that a member opens no port that the operator has not configured, and therefore would not
+ * secure.
+ */
 final class ListeningSocketsTest {
     private static final String LISTENING = "0A";
 
@@ -90,7 +93,7 @@ final class ListeningSocketsTest {
         }
     }
 
-    /** The TCP ports that this process listens on, as the kernel lists them. */
+    /** Returns the TCP ports on which this process listens, according to the kernel. */
     private static Set<Integer> listeningPorts() throws IOException {
         Set<String> ownInodes = socketInodes();
         Set<Integer> ports = new TreeSet<>();
@@ -104,7 +107,7 @@ final class ListeningSocketsTest {
         return ports;
     }
 
-    /** The inodes of the sockets that this process has open. */
+    /** Returns the inodes of this process's open sockets. */
     private static Set<String> socketInodes() throws IOException {
         Set<String> inodes = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
@@ -115,7 +118,7 @@ final class ListeningSocketsTest {
                         inodes.add(target.substring(8, target.length() - 1));
                     }
                 } catch (NoSuchFileException e) {
-                    // It was closed since the listing.
+                    // The descriptor was closed after the listing.
                 }
             }
         }

@@ -20,7 +20,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A member that lost its log, its state or their marker files does not start without its data. */
+/**
+ * Checks that a member that lost its log, its state or their marker files does not start without
+ * its data.
+ */
 @Timeout(120)
 class MissingFilesTest {
     @TempDir Path directory;

@@ -48,9 +48,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The plugin {@code url} of discovery/token at the registry of engine/services/discovery-registry.
- */
+/** Runs the discovery TCK for the {@code url} plugin against the built-in discovery registry. */
 class RegistryDiscoveryTest extends DiscoveryContract {
     @TempDir static Path directory;
 
@@ -123,7 +121,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
         return Map.of("url", token(members.size()));
     }
 
-    /** What it hands out also serves members that meet by the v3 API, and goes after a week. */
+    /** A token from the registry also works with v3 discovery, and expires after a week. */
     @Test
     @Tag("DS-10")
     @Tag("D3-01")
@@ -143,7 +141,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                         .anyMatch(lease -> lease.ttl() == TokenLimits.DEFAULT.ttl().toSeconds()));
     }
 
-    /** Any directory of the v2 API does as well, without a registry. */
+    /** Any v2 key directory works too, without a registry. */
     @Test
     @Tag("DS-01")
     @Tag("DS-09")
@@ -161,7 +159,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
         assertEquals("a=http://a:1", provider().discover(member).toString());
     }
 
-    /** The registry writes its own keys, whoever may write others. */
+    /** The registry can write its own keys regardless of the cluster's permissions. */
     @Test
     void registryWorksWithAuthEnabled() {
         ClientConfig anonymous = ClientConfig.of(service.clientUrls().getFirst().text());

@@ -54,7 +54,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocket;
 
-/** Members whose client and peer addresses are encrypted. */
+/** Tests members with TLS on their client and peer listeners. */
 @Timeout(180)
 final class ServerTlsIT {
     private static final Security AUTO =
@@ -89,12 +89,12 @@ final class ServerTlsIT {
             peers.put("d", reserve("https"));
             client.cluster().add(List.of(peers.get("d").text()), true);
         }
-        // It asks for the members over TLS, too.
+        // The joining member also fetches the member list over TLS.
         EtcdServer joined = start("d", true, transport);
         joined.ready().get(60, TimeUnit.SECONDS);
         promote(joined.node().memberId());
         try (Client client = client("d", joined)) {
-            // Before it answers, it has applied that it is promoted, which another member said.
+            // The linearizable read ensures that this member has applied its promotion.
             assertEquals("value", client.kv().get("key").get().getValue().toStringUtf8());
             assertFalse(joined.node().status().learner());
         }
@@ -106,7 +106,7 @@ final class ServerTlsIT {
         }
     }
 
-    /** Takes the ten seconds that a handshake may take. */
+    /** Takes ten seconds, the handshake timeout. */
     @Test
     @Tag("TL-18")
     void stalledHandshakeTimesOutButEstablishedConnectionStaysOpen(@TempDir Path sockets)
@@ -119,7 +119,7 @@ final class ServerTlsIT {
         server.ready().get(60, TimeUnit.SECONDS);
         MemberUrl url = server.clientUrls().getFirst();
         Path trusted = directory.resolve("a/fixtures/client/cert.pem");
-        // The member counts from when it accepts them.
+        // The server starts the timeout when it accepts a connection.
         long start = System.nanoTime();
         try (SSLSocket established =
                         (SSLSocket)
@@ -132,13 +132,13 @@ final class ServerTlsIT {
                         new ChannelSocket(SocketChannel.open(UnixDomainSocketAddress.of(file)));
                 Socket peer = new Socket("127.0.0.1", peers.get("a").port())) {
             established.startHandshake();
-            // The beginning of a record that says it is longer.
+            // The start of a TLS record whose remainder never arrives.
             client.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
             for (Socket stalled : List.of(client, local, peer)) {
                 stalled.setSoTimeout(60_000);
                 assertClosedByServer(stalled);
             }
-            // It has been there for longer than those.
+            // The established connection is older than the ones that timed out.
             assertTrue(System.nanoTime() - start > TimeUnit.SECONDS.toNanos(9));
             established.setSoTimeout(60_000);
             established
@@ -152,14 +152,14 @@ final class ServerTlsIT {
         }
     }
 
-    /** By an end or by a reset, but not by our own timeout. */
+    /** Expects an end of stream or a reset, rather than our own read timeout. */
     private static void assertClosedByServer(Socket socket) throws IOException {
         try {
             socket.getInputStream().readAllBytes();
         } catch (SocketTimeoutException e) {
             throw e;
         } catch (IOException reset) {
-            // The member had not read all that we sent.
+            // The server closed the socket with unread data.
         }
     }
 
@@ -189,7 +189,7 @@ final class ServerTlsIT {
                 client.getMessage());
     }
 
-    /** Through a follower, which asks the leader over TLS. */
+    /** Promotes a learner through a follower, which forwards the request to the leader over TLS. */
     private void promote(long learner) {
         List<String> names = List.of("a", "b", "c");
         int follower = servers.get(0).node().leader() == servers.get(0).node().memberId() ? 1 : 0;

@@ -33,7 +33,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** The plugin {@code token} of discovery/token, whose members meet in a member of this process. */
+/**
+ * Runs the discovery TCK for the {@code token} plugin, with an in-process member as the discovery
+ * service.
+ */
 class TokenDiscoveryTest extends DiscoveryContract {
     @TempDir static Path directory;
 
@@ -79,7 +82,7 @@ class TokenDiscoveryTest extends DiscoveryContract {
         String token = UUID.randomUUID().toString();
         client.kv().put("/_etcd/registry/" + token + "/_config/size", size);
         String endpoint = service.clientUrls().getFirst().text();
-        // The service has no users, and so does not look at the password.
+        // Auth is disabled on the service, so it ignores the password.
         return Map.of(
                 "token",
                 token,

@@ -30,11 +30,9 @@ import java.util.concurrent.TimeUnit;
 
 import javax.net.ssl.SSLException;
 
-/** Members whose peer URLs are sockets of the file system. */
+/** Tests members whose peer URLs are Unix domain sockets. */
 final class UnixPeersIT extends ClusterTestBase {
-    /**
-     * A join, and a question about a lease, go by the pages of the peer address and not by Raft.
-     */
+    /** Joining and lease queries use the peer HTTP endpoints rather than Raft messages. */
     @ParameterizedTest
     @CsvSource({"unix, tcp", "unixs, tcp", "unixs, http2"})
     @Tag("HT-24")

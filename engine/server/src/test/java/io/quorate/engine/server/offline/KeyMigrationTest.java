@@ -27,7 +27,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 
-/** Keys of the v2 API become keys of the v3 API while the member is stopped. */
+/** Tests the offline migration of v2 keys to v3. */
 @Timeout(120)
 @Tag("CT-61")
 class KeyMigrationTest {
@@ -52,7 +52,7 @@ class KeyMigrationTest {
         return new LiveMember(tempDir.resolve(directory), "file");
     }
 
-    /** Index of the last change, as the v2 API tells it. */
+    /** Returns the {@code modifiedIndex} of a v2 response. */
     private static long index(String response) {
         return Long.parseLong(response.replaceAll("(?s).*?\"modifiedIndex\":(\\d+).*", "$1"));
     }
@@ -67,7 +67,7 @@ class KeyMigrationTest {
             StorageException running =
                     assertThrows(StorageException.LockedException.class, () -> migrate("member"));
             assertTrue(running.getMessage().contains("stop it first"), running::getMessage);
-            // A crash leaves all of this in the log and nothing in the state.
+            // After a crash, all these writes are in the log but not in the state.
             member.copyAsCrashed(tempDir.resolve("crashed"));
         }
         for (String directory : List.of("member", "crashed")) {

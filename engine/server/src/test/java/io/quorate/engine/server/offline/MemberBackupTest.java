@@ -19,7 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** A copy of a stopped member's data is a cluster of its own. */
+/** Checks that the backup of a stopped member starts as a separate cluster. */
 @Timeout(120)
 @Tag("C2-20")
 @Tag("UT-10")
@@ -50,7 +50,7 @@ class MemberBackupTest {
             hash = member.hash();
             assertThrows(
                     StorageException.LockedException.class, () -> backUp("member", "early", true));
-            // A crash leaves all of this in the log and nothing in the state.
+            // After a crash, all these writes are in the log but not in the state.
             member.copyAsCrashed(directory.resolve("crashed"));
         }
         for (String from : new String[] {"member", "crashed"}) {

@@ -43,7 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Snapshots of a member in this process become new members. */
+/** Tests restoring new members from the snapshot of an in-process member. */
 @Timeout(120)
 class SnapshotRestoreIT {
     private static final String PEER = "http://127.0.0.1:2380";
@@ -166,7 +166,10 @@ class SnapshotRestoreIT {
                 notEmpty.getMessage());
     }
 
-    /** The files are those of real etcds; {@code engine/etcd-formats} says what they have seen. */
+    /**
+     * The fixtures were written by real etcd releases; {@code engine/etcd-formats} documents their
+     * content.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"2.3.8", "3.4.23"})
     @Tag("PK-29")

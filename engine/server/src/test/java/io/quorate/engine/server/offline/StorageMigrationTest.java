@@ -129,7 +129,7 @@ class StorageMigrationTest {
                         .contains("is not empty"));
     }
 
-    /** Whatever it is asked for is there, and empty. */
+    /** The source of a state store that accepts every call and is always empty. */
     private static final String LOSSY_STATE_STORE =
             """
             return (StateStore) new java.lang.reflect.InvocationHandler() {
@@ -162,8 +162,8 @@ class StorageMigrationTest {
                                 StorageException.CorruptionException.class,
                                 () -> StorageMigration.run(request))
                         .getMessage();
-        assertTrue(message.startsWith("the copy of the state has 0 items of digest "), message);
-        assertTrue(message.contains(", and should have 600 of digest "), message);
+        assertTrue(message.startsWith("the copy of the state has 0 items with digest "), message);
+        assertTrue(message.contains(", expected 600 with digest "), message);
     }
 
     @Test

@@ -35,15 +35,16 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * The state machine over every pair of log and state, on a disk whose power goes at one call after
- * the other: between the write of the log and its fsync, between fsync and apply, apply and commit,
- * in the middle of a batched compaction, of a defragmentation, of the removal of old log, and of
- * the recovery itself. After each start the member must be what the entries in its log say, judged
- * by HashKV, revision and compact revision of a state machine in memory; all that was acknowledged
- * must be there, once.
+ * Crash-tests the state machine on every pair of log and state plugins. Power is cut at successive
+ * I/O calls: between a log write and its fsync, between fsync and apply, between apply and commit,
+ * and during batched compaction, defragmentation, log truncation and recovery itself.
  *
- * <p>{@code -Dcrash.points=2000} tries as many points for each pair; {@code -Dcrash.seed=N} repeats
- * a run, as far as the threads of the backends allow.
+ * <p>After each restart, the state must match an in-memory state machine that applied the surviving
+ * log, by HashKV, revision and compact revision. Every acknowledged write must be present exactly
+ * once.
+ *
+ * <p>{@code -Dcrash.points=2000} sets the number of crash points per pair. {@code -Dcrash.seed=N}
+ * repeats a run, subject to the scheduling of the backends' threads.
  */
 class CrashMatrixIT {
     private static final int POINTS = Integer.getInteger("crash.points", 8);
@@ -78,11 +79,11 @@ class CrashMatrixIT {
             SimulatedDisk disk = new SimulatedDisk();
             Trial uninterrupted = new Trial(log, state, seed);
             disk.powerOffAfter(Integer.MAX_VALUE);
-            assertTrue(uninterrupted.runUntilCrash(disk), "no power was cut");
+            assertTrue(uninterrupted.runUntilCrash(disk), "run without a power cut must complete");
             if (!log.capabilities().durable() || !state.capabilities().durable()) return;
             long ioCalls = Integer.MAX_VALUE - disk.remainingOperations();
             for (int point = 0; point < POINTS; point++) {
-                // Spread over the whole run, never twice at the same call.
+                // Spread the crash points evenly over the run.
                 crashAt(log, state, seed + point, 1 + ioCalls * point / POINTS);
             }
         } catch (RuntimeException | AssertionError e) {
@@ -90,7 +91,9 @@ class CrashMatrixIT {
         }
     }
 
-    /** One crash at a call, a second somewhere in the recovery or after it, and an end in peace. */
+    /**
+     * Crashes at one I/O call, crashes again during or after recovery, and then runs to completion.
+     */
     private static void crashAt(
             StorageProvider log, StorageProvider state, long seed, long ioCall) {
         Random random = new Random(seed);
@@ -103,15 +106,15 @@ class CrashMatrixIT {
         trial.runUntilCrash(disk);
         disk = disk.crash(random);
         disk.powerOffAfter(Integer.MAX_VALUE);
-        assertTrue(trial.runUntilCrash(disk), "no power was cut");
+        assertTrue(trial.runUntilCrash(disk), "run without a power cut must complete");
     }
 
-    /** The lives of one member on one disk, and what its clients know. */
+    /** One member across restarts on the same disk, with the writes acknowledged to its clients. */
     private static final class Trial {
         private final StorageProvider logProvider;
         private final StorageProvider stateProvider;
         private final Random random;
-        private final List<byte[]> entries = new ArrayList<>(); // at index - 1
+        private final List<byte[]> entries = new ArrayList<>(); // entry i is at position i - 1
         private int acknowledged;
         private long revision = 1;
         private long compacted = -1;
@@ -122,7 +125,9 @@ class CrashMatrixIT {
             random = new Random(seed);
         }
 
-        /** From a start to the crash, or to the end: then the answer is true. */
+        /**
+         * Recovers and runs a workload. Returns true if it completed, or false if power was cut.
+         */
         boolean runUntilCrash(SimulatedDisk disk) {
             RaftLog log = null;
             StateStore store = null;
@@ -139,7 +144,7 @@ class CrashMatrixIT {
                 oracle.close();
                 return true;
             } catch (StorageException.CorruptionException e) {
-                throw new AssertionError("damage after a power cut", e);
+                throw new AssertionError("corruption after a power cut", e);
             } catch (StorageException e) {
                 assertTrue(disk.isPoweredOff(), () -> "failed with the power on: " + e);
                 return false;
@@ -154,21 +159,23 @@ class CrashMatrixIT {
         private StateMachine recover(RaftLog log, StateMachine state) {
             long base = log.baseIndex();
             long last = log.lastIndex();
-            assertTrue(state.applied().index() >= base, "the log lacks what the state needs");
-            assertTrue(state.applied().index() <= last, "the state has more than the log");
+            assertTrue(
+                    state.applied().index() >= base,
+                    "the log is missing entries that the state needs");
+            assertTrue(state.applied().index() <= last, "the state is ahead of the log");
             assertTrue(last >= acknowledged, last + " entries, acknowledged " + acknowledged);
             for (LogEntry entry : log.read(base + 1, last + 1, Long.MAX_VALUE)) {
                 assertArrayEquals(entries.get((int) entry.index() - 1), entry.data());
             }
-            // What was never acknowledged may be gone, and then it is gone for good.
+            // Unacknowledged entries may be lost, and then never reappear.
             while (entries.size() > last) entries.removeLast();
             acknowledged = entries.size();
             StateMachine oracle = StateMachine.open(inMemory());
             for (int i = 1; i <= last; i++) apply(oracle, i);
             for (long i = state.applied().index() + 1; i <= last; i++) apply(state, i);
             assertSame(oracle, state);
-            assertTrue(state.revision() >= revision, "the revision went back");
-            assertTrue(state.compactRevision() >= compacted, "the compact revision went back");
+            assertTrue(state.revision() >= revision, "the revision decreased");
+            assertTrue(state.compactRevision() >= compacted, "the compact revision decreased");
             return oracle;
         }
 
@@ -177,7 +184,7 @@ class CrashMatrixIT {
             if (roll < 50) propose(log, state, oracle, 1 + random.nextInt(4));
             else if (roll < 70) state.compactStep(1 + random.nextInt(6));
             else if (roll < 82) await(state.commit(Durability.LAZY));
-            else if (roll < 90) state.commit(Durability.SYNC); // under way while others follow
+            else if (roll < 90) state.commit(Durability.SYNC); // stays in flight during later steps
             else if (roll < 94) await(state.commit(Durability.SYNC));
             else if (roll < 97) log.compact(durable(state));
             else state.defragment();
@@ -188,7 +195,7 @@ class CrashMatrixIT {
             return state.applied().index();
         }
 
-        /** What a client's writes go through; on return they are acknowledged. */
+        /** Appends, syncs and applies writes, which count as acknowledged on return. */
         private void propose(RaftLog log, StateMachine state, StateMachine oracle, int count) {
             List<LogEntry> batch = new ArrayList<>();
             for (int i = 0; i < count; i++) {
@@ -211,11 +218,13 @@ class CrashMatrixIT {
             try {
                 state.apply(command, new LogPosition(index, 1));
             } catch (EtcdException rejected) {
-                // The same for all replicas, as is the position.
+                // Rejections are deterministic and still advance the applied position.
             }
         }
 
-        /** Depends on the entry and on the state alone, as a real command's effect does. */
+        /**
+         * Derives a command from the entry and the state alone, so that replay is deterministic.
+         */
         private static Command command(byte[] data, StateMachine state) {
             Random random = new Random(ByteBuffer.wrap(data).getLong());
             byte[] key = {(byte) ('a' + random.nextInt(12))};
@@ -265,7 +274,7 @@ class CrashMatrixIT {
                 .openState(TestStorageEnv.forDirectory(STATE));
     }
 
-    /** Small files, so that a short run meets every change of files. */
+    /** Uses small files, so that a short run covers every file rollover. */
     private static TestStorageEnv env(
             Path directory, SimulatedDisk disk, StorageProvider provider, Part part) {
         Map<String, String> settings =
@@ -296,13 +305,15 @@ class CrashMatrixIT {
         }
     }
 
-    /** The power may be gone; what counts is what the next start finds. */
+    /**
+     * Closes a store, ignoring storage errors: power may be off, and only the next start matters.
+     */
     private static void closeQuietly(AutoCloseable part) {
         if (part == null) return;
         try {
             part.close();
         } catch (StorageException e) {
-            // As said.
+            // Expected after a power cut.
         } catch (Exception e) {
             throw new AssertionError(e);
         }

@@ -59,14 +59,18 @@ class PluginRegistryTest {
     void unknownNameErrorListsInstalledPluginsAndSuggestion() {
         PluginRegistry plugins = PluginRegistry.load(Optional.of(directory.resolve("missing")));
         assertEquals(
-                "no state store \"mmeory\"; did you mean \"memory\"? Found: file, memory, xodus",
+                "unknown state store plugin \"mmeory\"; did you mean \"memory\"? Found: file,"
+                        + " memory, xodus",
                 lookupError(plugins, "mmeory", Part.STATE));
         assertEquals(
-                "no raft log \"rocks\". Found: file, memory, xodus",
+                "unknown raft log plugin \"rocks\". Found: file, memory, xodus",
                 lookupError(plugins, "rocks", Part.LOG));
     }
 
-    /** Without the folders: a build of one module finds the others elsewhere. */
+    /**
+     * Returns the error message without the plugin locations, which depend on how the build was
+     * run.
+     */
     private static String lookupError(PluginRegistry plugins, String name, Part part) {
         return assertThrows(ConfigException.class, () -> plugins.find(name, part))
                 .getMessage()
@@ -104,13 +108,13 @@ class PluginRegistryTest {
     void duplicateNameErrorListsBothLocations() throws IOException {
         TestPluginBuilder.storage().install(directory, "one");
         TestPluginBuilder.storage().install(directory, "two");
-        assertLoadFails("two storage plugins are called \"acme\": ", "one/one.jar", "two/two.jar");
+        assertLoadFails("two storage plugins are named \"acme\": ", "one/one.jar", "two/two.jar");
     }
 
     @Test
     void pluginCannotShadowBuiltInPlugin() throws IOException {
         TestPluginBuilder.storage().named("memory").install(directory, "acme");
-        assertLoadFails("two storage plugins are called \"memory\": ");
+        assertLoadFails("two storage plugins are named \"memory\": ");
     }
 
     @Test
@@ -121,7 +125,7 @@ class PluginRegistryTest {
         assertLoadFails(
                 "storage plugin \"acme\" (",
                 "acme/acme.jar) was built for version 7.0 of the storage SPI; this server has",
-                "Install a version of the plugin for it");
+                "Install a compatible version of the plugin");
     }
 
     @Test
@@ -140,7 +144,8 @@ class PluginRegistryTest {
         TestPluginBuilder.storage()
                 .with("public Provider()", "throw new IllegalStateException(\"no native part\");")
                 .install(directory, "acme");
-        assertLoadFails("cannot be made", "no native part", directory.resolve("acme").toString());
+        assertLoadFails(
+                "cannot be instantiated", "no native part", directory.resolve("acme").toString());
     }
 
     @Test
@@ -148,7 +153,7 @@ class PluginRegistryTest {
         TestPluginBuilder.storage()
                 .with("public String name()", "throw new IllegalStateException(\"who am I\");")
                 .install(directory, "acme");
-        assertLoadFails("cannot be made", "who am I", directory.resolve("acme").toString());
+        assertLoadFails("cannot be instantiated", "who am I", directory.resolve("acme").toString());
     }
 
     @Test
@@ -162,12 +167,12 @@ class PluginRegistryTest {
     void directoryWithoutProviderIsRejected() throws IOException {
         TestPluginBuilder.storage().withoutProvides().install(directory, "acme");
         assertLoadFails(
-                "no plugin is in " + directory.resolve("acme"),
+                "no plugin found in " + directory.resolve("acme"),
                 "none of its modules (com.acme) provides one of"
                         + " io.quorate.spi.storage.StorageProvider, ");
     }
 
-    /** Its provider would implement an interface that only looks like the server's. */
+    /** Its provider would implement a different copy of the server's interface. */
     @Test
     void pluginThatBundlesSpiIsRejected() throws IOException {
         TestPluginBuilder.storage().install(directory, "acme");
@@ -181,7 +186,7 @@ class PluginRegistryTest {
                         .orElseThrow();
         TestPluginBuilder.copy(Path.of(spi), directory.resolve("acme/spi-storage.jar"));
         assertLoadFails(
-                "the plugin in " + directory.resolve("acme") + " brings a copy of the SPI",
+                "the plugin in " + directory.resolve("acme") + " bundles a copy of the SPI",
                 "spi-storage.jar",
                 "scope provided");
     }
@@ -191,7 +196,7 @@ class PluginRegistryTest {
         TestPluginBuilder.storage().install(directory.resolve("target"), "acme");
         assertLoadFails("there is no jar in " + directory.resolve("target"));
         Files.move(directory.resolve("target/acme/acme.jar"), directory.resolve("acme.jar"));
-        assertLoadFails(directory.resolve("acme.jar") + " has no folder");
+        assertLoadFails(directory.resolve("acme.jar") + " is not in a plugin subdirectory");
     }
 
     @Test

@@ -19,7 +19,7 @@ class MemoryLockTest {
     void finiteLimitIsRejectedWithRemediation() {
         ConfigException rejected =
                 assertThrows(ConfigException.class, () -> check("8388608", "00000000a80425fb"));
-        assertTrue(rejected.getMessage().contains("may lock 8388608 bytes only"));
+        assertTrue(rejected.getMessage().contains("locked memory is limited to 8388608 bytes"));
         assertTrue(rejected.getMessage().contains("LimitMEMLOCK=infinity"));
     }
 

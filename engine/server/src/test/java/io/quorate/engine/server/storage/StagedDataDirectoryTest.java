@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 
-/** Which targets an offline command accepts, and what it may delete there. */
+/** Tests which targets an offline command accepts, and what it may delete in them. */
 class StagedDataDirectoryTest {
     @TempDir Path directory;
 
@@ -35,7 +35,7 @@ class StagedDataDirectoryTest {
         try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
             first = target.begin();
         }
-        // Unlike a failure, a kill frees nothing.
+        // A kill, unlike a failure, performs no cleanup.
         Files.createFile(Files.createDirectories(first.log()).resolve("stale"));
         Files.createFile(Files.createDirectories(first.state()).resolve("stale"));
         try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {

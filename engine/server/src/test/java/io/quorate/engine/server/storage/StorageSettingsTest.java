@@ -24,12 +24,12 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 
-/** What the documentation says of the settings of our storage plugins is what the code does. */
+/** Checks that the documented settings of the built-in storage plugins match the code. */
 class StorageSettingsTest {
     private static final Path ROOT =
             Path.of(System.getProperty("user.dir"), "..", "..").normalize();
 
-    /** A row of a table: key, default, range. */
+    /** Matches a table row with a key, a default and a range. */
     private static final Pattern ROW =
             Pattern.compile(
                     "^\\| `([a-z.-]+)` \\| `([^`]+)` \\| ([^|]+) \\| [^|]+ \\|$",
@@ -69,7 +69,9 @@ class StorageSettingsTest {
         }
     }
 
-    /** What a plugin asks for when one half is opened: default and range by key. */
+    /**
+     * Returns the default and range of each setting that a plugin reads when one part is opened.
+     */
     private Map<String, String> settings(StorageProvider provider, Part part, String prefix)
             throws IOException {
         Settings settings = new Settings(provider.name(), Map.of());

@@ -7,8 +7,8 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.StorageException;
 
 /**
- * An alarm as the key of its row, in the wire form of etcdserverpb.AlarmMember: memberID 1, alarm
- * 2, zero fields left out. The row's value is empty, as in etcd's bucket.
+ * Encodes an alarm as an {@code etcdserverpb.AlarmMember} (memberID 1, alarm 2). As in etcd's
+ * {@code alarm} bucket, the encoding is the record's key, and the value is empty.
  */
 public final class AlarmCodec {
     private AlarmCodec() {}
@@ -22,7 +22,10 @@ public final class AlarmCodec {
     }
 
     /**
-     * @throws StorageException.CorruptionException when it is not what {@link #encode} writes
+     * Decodes an alarm.
+     *
+     * @throws StorageException.CorruptionException if the bytes are not an encoding that {@link
+     *     #encode} produces
      */
     public static Alarm decode(byte[] record) {
         try {
@@ -36,8 +39,8 @@ public final class AlarmCodec {
 
     private static StorageException malformed() {
         return new StorageException.CorruptionException(
-                "keyspace alarm: a row is not an etcdserverpb.AlarmMember; restore this member from"
-                        + " a snapshot or from its peers",
+                "keyspace alarm: a record is not an etcdserverpb.AlarmMember; restore this member"
+                        + " from a snapshot or from its peers",
                 null);
     }
 }

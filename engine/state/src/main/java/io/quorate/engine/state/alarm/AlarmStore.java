@@ -16,9 +16,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The alarms that are raised, and what the cluster refuses meanwhile. Every member refuses the same
- * commands, because alarms come through the log too. Changed by the apply thread, read by any
- * thread.
+ * The active alarms, and the commands that they block. Alarms are replicated through the log, so
+ * all members reject the same commands. The apply thread writes, and any thread reads.
  */
 public final class AlarmStore {
     private static final byte[] NO_VALUE = new byte[0];
@@ -37,12 +36,15 @@ public final class AlarmStore {
         active = List.copyOf(loaded);
     }
 
-    /** By type, then by member. */
+    /** Returns the active alarms, ordered by type and then by member ID. */
     public List<Alarm> list() {
         return active;
     }
 
-    /** Returns the alarm, raised before or not; none for the type NONE (MA-02). */
+    /**
+     * Activates an alarm and returns it, even if it was already active. Ignores the type NONE and
+     * returns an empty list.
+     */
     public List<Alarm> raise(Alarm alarm, WriteBatch batch) {
         if (alarm.type() == Alarm.NONE) return List.of();
         if (!active.contains(alarm)) {
@@ -55,7 +57,7 @@ public final class AlarmStore {
         return List.of(alarm);
     }
 
-    /** Returns what was cleared, if anything (MA-03). */
+    /** Deactivates an alarm and returns it, or returns an empty list if it was not active. */
     public List<Alarm> clear(Alarm alarm, WriteBatch batch) {
         if (!active.contains(alarm)) return List.of();
         batch.delete(Keyspaces.ALARM, AlarmCodec.encode(alarm));
@@ -64,7 +66,9 @@ public final class AlarmStore {
     }
 
     /**
-     * @throws EtcdException when an alarm forbids the command (SE-48, SE-50)
+     * Checks a command against the active alarms.
+     *
+     * @throws EtcdException if an alarm blocks the command
      */
     public void check(Command command) {
         if (active.isEmpty()) return;

@@ -12,10 +12,10 @@ import io.quorate.spi.storage.StorageException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Users and roles as etcd keeps them: by name, in the wire form of authpb.User (name 1, password 2,
- * roles 3, options 4 with no_password 1) and authpb.Role (name 1, keyPermission 2 with permType 1,
- * key 2, range_end 3), empty fields left out. Unknown fields are refused: this server would lose
- * them.
+ * Encodes users and roles as etcd stores them, keyed by name: as {@code authpb.User} (name 1,
+ * password 2, roles 3, options 4 with no_password 1) and {@code authpb.Role} (name 1, keyPermission
+ * 2 with permType 1, key 2, range_end 3). Unknown fields are rejected, because this server would
+ * drop them when it rewrites the record.
  */
 final class AuthRecordCodec {
     private static final String USERS = "authUsers";
@@ -46,7 +46,9 @@ final class AuthRecordCodec {
     }
 
     /**
-     * @throws StorageException.CorruptionException when it is no authpb.User
+     * Decodes a user.
+     *
+     * @throws StorageException.CorruptionException if the record is not an {@code authpb.User}
      */
     static User decodeUser(byte[] record) {
         StoredUser stored = parse(StoredUser.parser(), record, USERS);
@@ -60,7 +62,9 @@ final class AuthRecordCodec {
     }
 
     /**
-     * @throws StorageException.CorruptionException when it is no authpb.Role
+     * Decodes a role.
+     *
+     * @throws StorageException.CorruptionException if the record is not an {@code authpb.Role}
      */
     static Role decodeRole(byte[] record) {
         var stored = parse(io.quorate.api.proto.auth.Role.parser(), record, ROLES);

@@ -16,13 +16,14 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The users and roles after some command, and what each caller may do. Never changes; any thread.
+ * An immutable snapshot of the users and roles, with the permission checks based on them.
+ * Thread-safe.
  *
- * <p>The {@code require} methods pass or throw an {@link EtcdException}; while auth is off they
- * pass (SE-107).
+ * <p>The {@code require} methods throw an {@link EtcdException} if the check fails. Permission
+ * checks always pass while auth is disabled.
  */
 public final class AuthState {
-    /** Names in the order of their bytes, as etcd's buckets have them. */
+    /** Orders names by their UTF-8 bytes, as in etcd's buckets. */
     static final Comparator<String> UTF8_ORDER =
             Comparator.comparing(AuthRecordCodec::utf8, Arrays::compareUnsigned);
 
@@ -30,12 +31,14 @@ public final class AuthState {
     private static final List<Permission> FULL_ACCESS =
             List.of(new Permission(Permission.READWRITE, new byte[0], new byte[] {0}));
 
+    /** Returns whether authentication is enabled. */
     private final boolean enabled;
+
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
 
-    /** By user, made when it is asked for. */
+    /** Merged permissions by user name, computed on demand. */
     private final Map<String, RangePermissions> permissionCache = new ConcurrentHashMap<>();
 
     AuthState(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
@@ -49,21 +52,26 @@ public final class AuthState {
         return enabled;
     }
 
-    /** Counts the changes of users and roles (SE-99); 1 before the first. */
+    /**
+     * Returns the auth revision, which starts at 1 and increases with each change to users or
+     * roles.
+     */
     public long revision() {
         return revision;
     }
 
-    /** The user root, on whose behalf the server itself acts; nobody while auth is off. */
+    /**
+     * Returns the caller for the server's own requests: the user root, or the anonymous caller
+     * while auth is disabled.
+     */
     public Caller root() {
         return enabled ? new Caller(User.ROOT, revision) : Caller.ANONYMOUS;
     }
 
     /**
-     * The bcrypt hash to hold a password against.
+     * Returns the bcrypt hash against which a user's password is verified.
      *
-     * @throws EtcdException when no password can be right: auth is off, or the user is not there or
-     *     has none (AU-04, AU-06)
+     * @throws EtcdException if auth is disabled, or the user does not exist or has no password
      */
     public byte[] passwordHash(String user) {
         if (!enabled) throw EtcdError.AUTH_NOT_ENABLED.exception();
@@ -73,28 +81,28 @@ public final class AuthState {
         return existing.password().clone();
     }
 
-    /** Read permission on all keys of a range. */
+    /** Requires read permission on all keys of a range. */
     public void requireRead(Caller caller, byte[] key, byte[] rangeEnd) {
         require(caller, key, rangeEnd, false);
     }
 
-    /** As {@link #requireRead(Caller, byte[], byte[])}. */
+    /** Requires read permission on the range of a query. */
     public void requireRead(Caller caller, RangeQuery query) {
         require(caller, query.key(), query.rangeEnd(), false);
     }
 
-    /** Write permission on all keys of a range. */
+    /** Requires write permission on all keys of a range. */
     public void requireWrite(Caller caller, byte[] key, byte[] rangeEnd) {
         require(caller, key, rangeEnd, true);
     }
 
-    /** Read permission on each of some keys; root needs none (LE-14). */
+    /** Requires read permission on each of the keys. Always passes for the role root. */
     public void requireReads(Caller caller, List<byte[]> keys) {
         if (isUnrestricted(caller)) return;
         for (byte[] key : keys) require(caller, key, NO_RANGE_END, false);
     }
 
-    /** Write permission on each of some keys; root needs none (SE-98). */
+    /** Requires write permission on each of the keys. Always passes for the role root. */
     public void requireWrites(Caller caller, List<byte[]> keys) {
         if (isUnrestricted(caller)) return;
         for (byte[] key : keys) require(caller, key, NO_RANGE_END, true);
@@ -113,7 +121,7 @@ public final class AuthState {
         if (!allowed.contains(key, rangeEnd)) throw EtcdError.PERMISSION_DENIED.exception();
     }
 
-    /** The role root (SE-92). Does not look at the auth revision, as etcd does not. */
+    /** Requires the role root. Like etcd, this does not check the auth revision. */
     public void requireRoot(Caller caller) {
         if (!enabled) return;
         if (caller.user().isEmpty()) throw EtcdError.USER_EMPTY.exception();
@@ -122,14 +130,14 @@ public final class AuthState {
         if (!user.isRoot()) throw EtcdError.PERMISSION_DENIED.exception();
     }
 
-    /** Any user (SE-93). */
+    /** Requires any authenticated user. */
     public void requireUser(Caller caller) {
         if (enabled && caller.equals(Caller.ANONYMOUS)) throw EtcdError.USER_EMPTY.exception();
     }
 
     /**
-     * Refuses a caller when users or roles have changed since it was recognised. Called after a
-     * read: the caller may have lost its right between the check and the read.
+     * Rejects a caller if users or roles have changed since it was authenticated. Call this after a
+     * read, because the caller may have lost a permission between the check and the read.
      */
     public void requireCurrentRevision(Caller caller) {
         if (caller.authRevision() != 0 && caller.authRevision() != revision) {
@@ -137,7 +145,7 @@ public final class AuthState {
         }
     }
 
-    /** Whether auth is off, or the caller has the role root. */
+    /** Returns whether auth is disabled or the caller has the role root. */
     public boolean isUnrestricted(Caller caller) {
         if (!enabled) return true;
         User user = users.get(caller.user());
@@ -153,13 +161,16 @@ public final class AuthState {
         return users.containsKey(user);
     }
 
-    /** Whether there is such a user, and it has the role. */
+    /** Returns whether the user exists and has the role. */
     public boolean hasRole(String user, String role) {
         User existing = users.get(user);
         return existing != null && existing.roles().contains(role);
     }
 
-    /** The keys that a caller may read, in order; the spans neither overlap nor touch. */
+    /**
+     * Returns the key spans that a caller may read. They are sorted, and neither overlap nor
+     * adjoin.
+     */
     public List<KeySpan> readableSpans(Caller caller) {
         if (isUnrestricted(caller)) return List.of(KeySpan.ALL);
         return user(caller.user())
@@ -167,18 +178,23 @@ public final class AuthState {
                 .orElse(List.of());
     }
 
-    /** The roles of a user; none for one that is not there. */
+    /** Returns the roles of a user, or an empty list if the user does not exist. */
     public List<String> rolesOf(String user) {
         return user(user).map(User::roles).orElse(List.of());
     }
 
-    /** What a role allows. The role root allows all, whether or not it was added. */
+    /**
+     * Returns the permissions of a role. The role root has full access, even if it was never added.
+     */
     public List<Permission> permissionsOf(String role) {
         if (role.equals(User.ROOT)) return FULL_ACCESS;
         return role(role).map(Role::permissions).orElse(List.of());
     }
 
-    /** The roles by which a user may write a key, or read it, while auth is on. */
+    /**
+     * Returns those roles of a user that grant write access to a key, or read access if {@code
+     * write} is false.
+     */
     public List<String> rolesAllowing(String user, byte[] key, boolean write) {
         return rolesOf(user).stream().filter(role -> allows(role, key, write)).toList();
     }
@@ -219,12 +235,12 @@ public final class AuthState {
         return roles;
     }
 
-    /** The names of all users, in the order of their bytes. */
+    /** Returns all user names, sorted by their UTF-8 bytes. */
     public List<String> userNames() {
         return sorted(users);
     }
 
-    /** The names of all roles, in the order of their bytes. */
+    /** Returns all role names, sorted by their UTF-8 bytes. */
     public List<String> roleNames() {
         return sorted(roles);
     }
@@ -235,7 +251,10 @@ public final class AuthState {
         return names;
     }
 
-    /** The permissions of a role as its readers see them: the role root has all (AU-14). */
+    /**
+     * Returns the permissions that RoleGet reports: full access for the role root, otherwise the
+     * stored ones.
+     */
     static List<Permission> effectivePermissions(Role role) {
         return role.name().equals(User.ROOT) ? FULL_ACCESS : role.permissions();
     }

@@ -24,9 +24,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Users, roles, whether auth is on, and the auth revision (AU-*, SE-90..SE-112). Rows are those of
- * etcd's buckets auth, authUsers and authRoles. Does not touch the revision of the keys. Changed by
- * the apply thread; any thread takes the newest {@link #state}.
+ * Applies auth commands to the users, the roles, the enabled flag and the auth revision. Records
+ * have the format of etcd's buckets {@code auth}, {@code authUsers} and {@code authRoles}. Auth
+ * commands never change the store revision. The apply thread writes, and any thread may get the
+ * current {@link #state}.
  */
 public final class AuthStore {
     /** The value size that every storage plugin must support. */
@@ -38,7 +39,7 @@ public final class AuthStore {
     private static final byte[] OFF = {0};
     private static final byte[] NO_PASSWORD = {};
 
-    /** etcd writes this one before it serves; here it goes without saying. */
+    /** etcd stores this revision before it starts serving. Here it is implied if none is stored. */
     private static final long FIRST_REVISION = 1;
 
     private volatile AuthState state;
@@ -84,10 +85,13 @@ public final class AuthStore {
     }
 
     /**
-     * @param revision of the keys, for the answer
-     * @param index of the log
-     * @param etcdCompatible whether to follow etcd's {@link CompatibilityMode}
-     * @throws EtcdException when it is refused; then nothing changed
+     * Applies an auth command.
+     *
+     * @param revision the store revision to put in the result
+     * @param index the log index of the command
+     * @param etcdCompatible whether to reproduce etcd's behavior exactly; see {@link
+     *     CompatibilityMode}
+     * @throws EtcdException if the command is rejected, in which case nothing has changed
      */
     public Result apply(
             AuthCommand command,
@@ -137,7 +141,7 @@ public final class AuthStore {
         return new Result.Done(revision);
     }
 
-    /** Turns auth on (AU-01). This changes no user and no role, so the auth revision stays. */
+    /** Enables auth. No user or role changes, so the auth revision stays the same. */
     private void enable(WriteBatch batch) {
         if (state.enabled()) return;
         requireRootUser();
@@ -151,7 +155,6 @@ public final class AuthStore {
         if (!root.isRoot()) throw EtcdError.ROOT_ROLE_NOT_EXIST.exception();
     }
 
-    /** Turns auth off (AU-02). */
     private void disable(WriteBatch batch) {
         if (!state.enabled()) return;
         batch.put(Keyspaces.AUTH, ENABLED, OFF);
@@ -190,7 +193,7 @@ public final class AuthStore {
         }
     }
 
-    /** Gives a user a role (AU-11). The role root need not be there. */
+    /** Grants a role to a user. The role root can be granted even if it does not exist. */
     private void grantRole(String name, String role, boolean etcdCompatible, WriteBatch batch) {
         User user = existingUser(name);
         if (!role.equals(User.ROOT)) existingRole(role);
@@ -203,7 +206,6 @@ public final class AuthStore {
         save(granted, batch);
     }
 
-    /** Takes a role from a user (AU-12). */
     private void revokeRole(String name, String role, WriteBatch batch) {
         if (state.enabled() && name.equals(User.ROOT) && role.equals(User.ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -224,7 +226,7 @@ public final class AuthStore {
         save(new Role(name, List.of()), batch);
     }
 
-    /** Deletes a role and takes it from all users (AU-15). */
+    /** Deletes a role and revokes it from all users. */
     private void deleteRole(String name, WriteBatch batch) {
         if (state.enabled() && name.equals(User.ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -246,7 +248,7 @@ public final class AuthStore {
         publish(state.enabled(), users, roles, batch);
     }
 
-    /** Gives a role a permission, which replaces one for the same range (AU-16). */
+    /** Grants a permission to a role, replacing any existing permission for the same range. */
     private void grant(
             AuthCommand.RoleGrantPermission grant, boolean etcdCompatible, WriteBatch batch) {
         Permission added =
@@ -261,7 +263,7 @@ public final class AuthStore {
                 permissions.set(i, added);
                 replaced = true;
             }
-            // Etcd compares with the first permission of that key alone.
+            // etcd compares only with the first permission that has this key.
             if (etcdCompatible && Arrays.equals(old.key(), added.key())) break;
         }
         if (!replaced) permissions.add(added);
@@ -279,7 +281,6 @@ public final class AuthStore {
         if (record.length > MAX_RECORD_BYTES) throw EtcdError.TOO_MANY_GRANTS.exception();
     }
 
-    /** Takes a permission from a role (AU-18). */
     private void revoke(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {
         Role role = existingRole(revoke.role());
         List<Permission> remaining =

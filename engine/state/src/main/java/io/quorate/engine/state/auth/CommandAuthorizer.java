@@ -10,17 +10,20 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Whether a caller may have a command applied (SE-91..SE-99). Each member decides alike: the users,
- * the roles and the leases are those after the command before.
+ * Checks whether a caller is permitted to run a command. The check is deterministic, because it
+ * uses the users, roles and leases as of the previous command.
  *
- * @param leaseKeys the keys attached to a lease, none for one that is not there
+ * @param leaseKeys returns the keys attached to a lease, or an empty list if the lease does not
+ *     exist
  */
 public record CommandAuthorizer(
         AuthState auth, Caller caller, LongFunction<List<byte[]>> leaseKeys) {
     private static final byte[] NO_RANGE_END = {};
 
     /**
-     * @throws EtcdException when the caller may not
+     * Checks the caller's permission for a command.
+     *
+     * @throws EtcdException if the caller lacks it
      */
     public void require(Command command) {
         switch (command) {
@@ -29,10 +32,10 @@ public record CommandAuthorizer(
             case Command.Txn txn -> checkTxn(txn);
             case Command.LeaseRevoke(long id) -> auth.requireWrites(caller, leaseKeys.apply(id));
             case AuthCommand authCommand -> checkAuthCommand(authCommand);
-            // The v2 API has rights of its own; whom it lets in, comes as the user root.
+            // The v2 API does its own authorization, and proposes permitted requests as root.
             case Command.V2Write change -> auth.requireRoot(caller);
-            // The right to compact, raise alarms or change members is checked where the request
-            // comes in, as in etcd; the rest no client can ask for, or any user may.
+            // As in etcd, permission for compaction, alarms and membership changes is checked when
+            // the request is received. The other commands are either internal or open to all users.
             case Command.Compact compact -> {}
             case Command.LeaseGrant grant -> {}
             case Command.LeaseCheckpoint checkpoint -> {}
@@ -50,7 +53,7 @@ public record CommandAuthorizer(
 
     private void checkPut(Command.Put put) {
         auth.requireWrite(caller, put.key(), NO_RANGE_END);
-        // A user who may not revoke a lease must not hang keys on it (SE-98).
+        // Attaching a key to a lease requires the same permissions as revoking that lease.
         if (put.lease() != 0) auth.requireWrites(caller, leaseKeys.apply(put.lease()));
         if (put.prevKv()) auth.requireRead(caller, put.key(), NO_RANGE_END);
     }
@@ -60,7 +63,7 @@ public record CommandAuthorizer(
         if (delete.prevKv()) auth.requireRead(caller, delete.key(), delete.rangeEnd());
     }
 
-    /** Checks both branches, whichever is taken (SE-97). */
+    /** Checks both branches, regardless of which one will run. */
     private void checkTxn(Command.Txn txn) {
         for (Command.Compare compare : txn.compares()) {
             auth.requireRead(caller, compare.key(), compare.rangeEnd());
@@ -85,7 +88,7 @@ public record CommandAuthorizer(
         switch (command) {
             case AuthCommand.Status status -> {}
             case AuthCommand.Authenticate authenticate -> {}
-            // Users see themselves and their roles; the rest is for root (AU-07, AU-14).
+            // Users may read their own user and roles. Everything else requires root.
             case AuthCommand.UserGet(String name) ->
                     auth.requireRootOr(name.equals(caller.user()), caller);
             case AuthCommand.RoleGet(String role) ->

@@ -3,7 +3,8 @@ package io.quorate.engine.state.auth;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.Permission;
-import io.quorate.engine.state.model.RangeQuery;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,16 +13,14 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * A set of keys as ranges that neither overlap nor touch, so that a range lies in the set when it
- * lies in one of them: grants that follow each other add up (SE-95).
+ * A set of keys, stored as ranges that neither overlap nor adjoin. Adjacent permissions are merged,
+ * so a range is in the set exactly if it lies within one stored range.
  */
 final class KeyRangeSet {
-    /** First key to first key after; null for no end. */
+    /** Maps each start key to its exclusive end, which is null if unbounded. */
     private final TreeMap<byte[], byte[]> ranges = new TreeMap<>(Arrays::compareUnsigned);
 
-    /**
-     * @param permissions key and range end of each range, as in {@link RangeQuery}
-     */
+    /** Creates the union of the permissions' ranges. */
     KeyRangeSet(List<Permission> permissions) {
         List<KeyRange> sorted = new ArrayList<>();
         for (Permission permission : permissions) {
@@ -34,7 +33,7 @@ final class KeyRangeSet {
         sorted.sort(Comparator.comparing(KeyRange::from, Arrays::compareUnsigned));
         KeyRange current = null;
         for (KeyRange next : sorted) {
-            // Old etcds took such grants; they allow nothing.
+            // Old etcd versions accepted empty ranges, which grant nothing.
             if (compareEnds(next.from(), next.to()) >= 0) continue;
             if (current != null && compareEnds(next.from(), current.to()) <= 0) {
                 boolean longer = compareEnds(next.to(), current.to()) > 0;
@@ -46,7 +45,10 @@ final class KeyRangeSet {
         }
     }
 
-    /** Whether all keys of a range are in the set; of a range without keys, its first. */
+    /**
+     * Returns whether the set contains all keys of a range. For an empty range, tests its start
+     * key.
+     */
     boolean contains(byte[] key, byte[] rangeEnd) {
         var candidate = ranges.floorEntry(key);
         if (candidate == null || compareEnds(key, candidate.getValue()) >= 0) return false;
@@ -55,15 +57,15 @@ final class KeyRangeSet {
         return compareEnds(to, candidate.getValue()) <= 0;
     }
 
-    /** The ranges in their order. */
+    /** Returns the ranges in ascending order. */
     List<KeySpan> spans() {
         return ranges.entrySet().stream()
                 .map(range -> new KeySpan(range.getKey(), range.getValue()))
                 .toList();
     }
 
-    /** Null is after every key. */
-    private static int compareEnds(byte[] a, byte[] b) {
+    /** Compares two keys, treating null as greater than every key. */
+    private static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
         if (a == null || b == null) return Boolean.compare(a == null, b == null);
         return Arrays.compareUnsigned(a, b);
     }

@@ -5,8 +5,8 @@ import io.quorate.engine.state.model.Permission;
 import java.util.List;
 
 /**
- * A role as it is stored.
+ * A stored role.
  *
- * @param permissions in order of their keys
+ * @param permissions sorted by key
  */
 public record Role(String name, List<Permission> permissions) {}

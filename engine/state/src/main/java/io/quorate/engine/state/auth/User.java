@@ -3,19 +3,18 @@ package io.quorate.engine.state.auth;
 import java.util.List;
 
 /**
- * A user as it is stored.
+ * A stored user.
  *
- * @param password the bcrypt hash; empty for none
- * @param roles names, in order of their bytes
- * @param hasOptions whether the row says anything about {@code noPassword}: those of old etcds do
- *     not
- * @param noPassword whether no password can ever be right
+ * @param password the bcrypt hash, or empty if there is none
+ * @param roles the role names, sorted by their UTF-8 bytes
+ * @param hasOptions whether the record has the options field, which old etcd versions did not write
+ * @param noPassword whether password authentication is disabled for this user
  */
 record User(
         String name, byte[] password, List<String> roles, boolean hasOptions, boolean noPassword) {
     static final String ROOT = "root";
 
-    /** Whether the user may do everything: root is also the name of the role for that (SE-91). */
+    /** Returns whether the user has the role root, which grants full access. */
     boolean isRoot() {
         return roles.contains(ROOT);
     }

@@ -5,66 +5,83 @@ import io.quorate.engine.state.model.Permission;
 import java.util.Optional;
 
 /**
- * What concerns users and roles (AU-*). Questions are here too: they go through the log as in etcd,
- * so that questions and changes are checked at one place, and the answer is up to date.
+ * A command of etcd's Auth service. As in etcd, read-only requests also go through the log, so they
+ * are authorized in the same place as changes and their results are linearizable.
  */
 public sealed interface AuthCommand extends Command {
+    /** Enables authentication. Requires a user {@code root} with the role {@code root}. */
     record Enable() implements AuthCommand {}
 
+    /** Disables authentication. */
     record Disable() implements AuthCommand {}
 
+    /** Reads whether authentication is enabled, and the auth revision. */
     record Status() implements AuthCommand {}
 
     /**
-     * Gives a user a token. The member that proposes this has checked the password (AU-19).
+     * Authorizes issuing a token to a user. The proposing member has already verified the password.
      *
-     * @param tokenPrefix random letters that make a simple token (SE-100); empty for other kinds
+     * @param tokenPrefix the random prefix of a simple token, or empty for other token types
      */
     record Authenticate(String user, String tokenPrefix) implements AuthCommand {}
 
     /**
-     * @param hashedPassword base64 of the bcrypt hash; not read for a user without a password
+     * Adds a user.
+     *
+     * @param hashedPassword the base64-encoded bcrypt hash; ignored if {@code noPassword} is set
      */
     record UserAdd(String name, String hashedPassword, boolean noPassword) implements AuthCommand {
-        /** Hides the hash. */
+        /** Omits the password hash. */
         @Override
         public String toString() {
             return "UserAdd[name=" + name + ", noPassword=" + noPassword + "]";
         }
     }
 
+    /** Deletes a user. */
     record UserDelete(String name) implements AuthCommand {}
 
     /**
-     * @param hashedPassword base64 of the bcrypt hash
+     * Changes a user's password.
+     *
+     * @param hashedPassword the base64-encoded bcrypt hash
      */
     record UserChangePassword(String name, String hashedPassword) implements AuthCommand {
-        /** Hides the hash. */
+        /** Omits the password hash. */
         @Override
         public String toString() {
             return "UserChangePassword[name=" + name + "]";
         }
     }
 
+    /** Grants a role to a user. */
     record UserGrantRole(String user, String role) implements AuthCommand {}
 
+    /** Revokes a role from a user. */
     record UserRevokeRole(String user, String role) implements AuthCommand {}
 
+    /** Reads the roles of a user. */
     record UserGet(String name) implements AuthCommand {}
 
+    /** Lists all users. */
     record UserList() implements AuthCommand {}
 
+    /** Adds a role without permissions. */
     record RoleAdd(String name) implements AuthCommand {}
 
+    /** Deletes a role and revokes it from all users. */
     record RoleDelete(String role) implements AuthCommand {}
 
+    /** Grants a permission to a role. The command is rejected if the permission is absent. */
     record RoleGrantPermission(String role, Optional<Permission> permission)
             implements AuthCommand {}
 
-    /** Takes a permission for exactly this range from a role (AU-18). */
+    /** Revokes a role's permission for exactly this range. */
     record RoleRevokePermission(String role, byte[] key, byte[] rangeEnd) implements AuthCommand {}
 
+    /** Reads the permissions of a role. */
     record RoleGet(String role) implements AuthCommand {}
 
+    /** Lists all roles. */
     record RoleList() implements AuthCommand {}
 }

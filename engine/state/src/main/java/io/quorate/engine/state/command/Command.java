@@ -9,7 +9,10 @@ import io.quorate.engine.v2store.V2Command;
 
 import java.util.List;
 
-/** A change of the replicated state. Its effect depends on the state and on nothing else. */
+/**
+ * A command of the replicated state machine. Its effect depends only on the command and the current
+ * state. Byte arrays are not copied and must not be modified.
+ */
 public sealed interface Command
         permits Command.Put,
                 Command.DeleteRange,
@@ -29,7 +32,7 @@ public sealed interface Command
                 Command.Downgrade,
                 Command.V2Write,
                 AuthCommand {
-    /** Writes one key (KV-32). */
+    /** Sets the value of one key. The fields are those of etcd's {@code PutRequest}. */
     record Put(
             byte[] key,
             byte[] value,
@@ -39,74 +42,79 @@ public sealed interface Command
             boolean ignoreLease)
             implements Command {}
 
-    /** Deletes keys (KV-38); {@code rangeEnd} as in {@link RangeQuery}. */
+    /**
+     * Deletes a key or a range of keys. {@code rangeEnd} is interpreted as in {@link RangeQuery}.
+     */
     record DeleteRange(byte[] key, byte[] rangeEnd, boolean prevKv) implements Command {}
 
-    /** Does one of two lists of operations, as the compares decide (TX-01). */
+    /**
+     * Runs the {@code success} operations if all compares hold, and the {@code failure} operations
+     * otherwise.
+     */
     record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Command {}
 
     /**
-     * Gives up the revisions below one (KV-40). {@code physical} is honoured by the caller, which
-     * waits for {@link StateMachine#whenCompacted}.
+     * Discards the history before a revision. The state machine ignores {@code physical}; the
+     * caller implements it by waiting for {@link StateMachine#whenCompacted}.
      */
     record Compact(long revision, boolean physical) implements Command {}
 
     /**
-     * Makes a lease (LE-01).
+     * Creates a lease.
      *
-     * @param id not 0; the proposer picks one when the client did not (LE-02)
-     * @param ttl seconds, which the proposer has raised to the least one (LE-04)
+     * @param id must not be 0; the proposer chooses an ID if the client did not
+     * @param ttl the TTL in seconds, which the proposer has raised to the minimum TTL if necessary
      */
     record LeaseGrant(long id, long ttl) implements Command {}
 
-    /** Ends a lease, revoked or expired, and deletes its keys (LE-06). */
+    /** Removes a revoked or expired lease and deletes its keys. */
     record LeaseRevoke(long id) implements Command {}
 
-    /** Notes how much of their TTL leases have left (LE-15). */
+    /** Persists the remaining TTLs of leases. */
     record LeaseCheckpoint(List<Checkpoint> checkpoints) implements Command {}
 
-    /** A new member of the cluster. The id and the peer URLs must be new. */
+    /** Adds a member. Its ID and peer URLs must not be in use. */
     record MemberAdd(Member member) implements Command {}
 
-    /** Takes a member out for good: its id never comes back (RC-10). */
+    /** Removes a member. Its ID can never be used again. */
     record MemberRemove(long id) implements Command {}
 
-    /** Other peer URLs for a member, which stays what it is otherwise (RC-08). */
+    /** Replaces the peer URLs of a member, and leaves its other attributes unchanged. */
     record MemberUpdate(long id, List<String> peerUrls) implements Command {}
 
-    /** Gives a learner its vote (CL-10). */
+    /** Promotes a learner to a voting member. */
     record MemberPromote(long id) implements Command {}
 
-    /** What a member tells about itself when it has started; replaces what it told before. */
+    /** Sets the name and client URLs that a member publishes at startup. */
     record MemberAttributes(long id, String name, List<String> clientUrls) implements Command {}
 
     /**
-     * The version that all members speak.
+     * Sets the cluster version, which all members support.
      *
      * @param version such as {@code 3.7.0}
      */
     record ClusterVersion(String version) implements Command {}
 
-    /** Raises an alarm (MA-02). */
+    /** Activates an alarm. */
     record RaiseAlarm(Alarm alarm) implements Command {}
 
-    /** Clears exactly this alarm of this member (MA-03). */
+    /** Deactivates the alarm with exactly this member ID and type. */
     record ClearAlarm(Alarm alarm) implements Command {}
 
-    /** Starts or ends a downgrade (MA-20, MA-21). */
+    /** Starts or ends a downgrade. */
     record Downgrade(DowngradeInfo info) implements Command {}
 
-    /** Changes the keys of the v2 API, which are a tree of their own. */
+    /** Modifies the v2 store, which is separate from the v3 keys. */
     record V2Write(V2Command command) implements Command {}
 
     /**
-     * What was left of a lease.
+     * The remaining TTL of a lease.
      *
-     * @param remainingTtl seconds, 0 to forget an earlier checkpoint
+     * @param remainingTtl in seconds; 0 clears an earlier checkpoint
      */
     record Checkpoint(long id, long remainingTtl) {}
 
-    /** One operation inside a transaction. */
+    /** An operation in a transaction. */
     sealed interface Op {}
 
     record RangeOp(RangeQuery query) implements Op {}
@@ -118,16 +126,16 @@ public sealed interface Command
     record TxnOp(Txn txn) implements Op {}
 
     /**
-     * An operation with nothing set (TX-08). {@link RequestValidator} refuses it, so it is never
+     * An operation with no request set. {@link RequestValidator} rejects it, so it is never
      * proposed.
      */
     record EmptyOp() implements Op {}
 
     /**
-     * A condition over one key or a range (TX-09..TX-14).
+     * A transaction's condition on one key or on all keys of a range.
      *
-     * @param number the operand of VERSION, CREATE, MOD and LEASE
-     * @param value the operand of VALUE
+     * @param number the operand for the targets VERSION, CREATE, MOD and LEASE
+     * @param value the operand for the target VALUE
      */
     record Compare(
             byte[] key,
@@ -137,7 +145,7 @@ public sealed interface Command
             long number,
             byte[] value) {}
 
-    /** What a compare looks at. The order is the wire number. */
+    /** The field that a compare tests. The ordinals are the protobuf enum numbers. */
     enum Target {
         VERSION,
         CREATE,
@@ -146,7 +154,7 @@ public sealed interface Command
         LEASE
     }
 
-    /** How a compare looks at it. The order is the wire number. */
+    /** The comparison operator. The ordinals are the protobuf enum numbers. */
     enum Relation {
         EQUAL,
         GREATER,

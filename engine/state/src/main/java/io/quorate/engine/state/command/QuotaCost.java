@@ -4,14 +4,16 @@ import io.quorate.engine.v2store.V2Command;
 
 import java.util.List;
 
-/** What a command may add to the store, in bytes, as the quota reckons (SE-45). */
+/** Estimates how many bytes a command adds to the store, for the storage quota. */
 public final class QuotaCost {
     private static final int KEY_OVERHEAD_BYTES = 256;
     private static final int LEASE_BYTES = 64;
 
     private QuotaCost() {}
 
-    /** 0 when the command adds nothing, so that it is let through however full the store is. */
+    /**
+     * Returns the cost in bytes. A command with cost 0 is accepted even if the quota is exceeded.
+     */
     public static long of(Command command) {
         return switch (command) {
             case Command.Put put -> put(put);
@@ -55,7 +57,10 @@ public final class QuotaCost {
         return (long) KEY_OVERHEAD_BYTES + put.key().length + put.value().length;
     }
 
-    /** The branch that adds more; which one is taken is not known before. */
+    /**
+     * Returns the cost of the more expensive branch, because it is not known yet which one will
+     * run.
+     */
     private static long txn(Command.Txn txn) {
         return Math.max(ops(txn.success()), ops(txn.failure()));
     }

@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * What a server refuses before it proposes anything. Pure functions; the order of the checks is
- * etcd's, so that a request with two mistakes gets the same answer.
+ * Stateless validation of requests before they are proposed. The checks run in the same order as in
+ * etcd, so a request with several mistakes gets the same error.
  */
 public final class RequestValidator {
-    /** Default of {@code --max-txn-ops} (TX-02). */
+    /** The default of {@code --max-txn-ops}. */
     public static final int MAX_TXN_OPS = 128;
 
     private static final Comparator<byte[]> KEY_ORDER = Arrays::compareUnsigned;
@@ -50,21 +50,27 @@ public final class RequestValidator {
     }
 
     /**
-     * A range needs a key (KV-02). Its sort numbers are checked where they are read, see {@link
-     * RangeQuery.Order#of}.
+     * Checks that a range query has a key. Its sort options are checked when they are decoded; see
+     * {@link RangeQuery.Order#of}.
      */
     public static void check(RangeQuery query) {
         requireKey(query.key());
     }
 
-    /** A stream comes in the order of keys and without filters (KV-29). */
+    /**
+     * Checks a query for a range stream, which supports neither custom sort orders nor revision
+     * filters.
+     */
     public static void checkStream(RangeQuery query) {
         check(query);
         if (!query.hasDefaultOrder()) throw EtcdError.STREAM_SORT.exception();
         if (query.hasRevisionFilters()) throw EtcdError.STREAM_FILTERS.exception();
     }
 
-    /** A put needs a key, and no value or lease that it says to ignore (KV-02, KV-33, KV-34). */
+    /**
+     * Checks that a put has a key, and does not provide a value or lease that it also asks to
+     * ignore.
+     */
     public static void check(Command.Put put) {
         requireKey(put.key());
         if (put.ignoreValue() && put.value().length != 0) {
@@ -73,15 +79,16 @@ public final class RequestValidator {
         if (put.ignoreLease() && put.lease() != 0) throw EtcdError.LEASE_PROVIDED.exception();
     }
 
-    /** A deletion needs a key (KV-02). */
+    /** Checks that a deletion has a key. */
     public static void check(Command.DeleteRange delete) {
         requireKey(delete.key());
     }
 
     /**
-     * Checks a transaction with all that is nested in it (TX-02..TX-08, TX-13).
+     * Checks a transaction and all nested transactions: their size, their operations, and that no
+     * key is written twice.
      *
-     * @param maxOps most compares, and operations of one branch, 1 or more
+     * @param maxOps the maximum number of compares, and of operations in one branch; at least 1
      */
     public static void check(Command.Txn txn, int maxOps) {
         checkOps(txn, maxOps);
@@ -90,8 +97,8 @@ public final class RequestValidator {
     }
 
     /**
-     * Whether both branches hold ranges only; it is then answered as a read, without a proposal. A
-     * nested transaction counts as a write whatever it holds (TX-22).
+     * Returns whether both branches contain only range operations, so that the transaction can be
+     * served as a read without a proposal. A nested transaction always counts as a write.
      */
     public static boolean isReadOnly(Command.Txn txn) {
         return areRanges(txn.success()) && areRanges(txn.failure());
@@ -105,7 +112,10 @@ public final class RequestValidator {
         if (key.length == 0) throw EtcdError.KEY_NOT_PROVIDED.exception();
     }
 
-    /** What a level uses up of the budget is not left for the transactions inside it (TX-03). */
+    /**
+     * Checks the size and the operations of a transaction. Nested transactions get only the budget
+     * that their parent leaves.
+     */
     private static void checkOps(Command.Txn txn, int budget) {
         int branchSize = Math.max(txn.success().size(), txn.failure().size());
         int used = Math.max(txn.compares().size(), branchSize);
@@ -126,9 +136,10 @@ public final class RequestValidator {
     }
 
     /**
-     * The keys put and the ranges deleted by a branch and all below it.
+     * Collects the keys that a branch puts and the ranges that it deletes, including nested
+     * transactions.
      *
-     * @throws EtcdException when one key could be put twice, or put and deleted (TX-05, TX-24)
+     * @throws EtcdException if a key could be put twice, or both put and deleted
      */
     private static WriteSet collectWrites(List<Command.Op> branch) {
         WriteSet writes = new WriteSet();
@@ -148,7 +159,7 @@ public final class RequestValidator {
         WriteSet success = collectWrites(txn.success());
         WriteSet failure = collectWrites(txn.failure());
         for (byte[] key : success.puts) writes.put(key, Set.of());
-        // Only one of the two branches runs, so both may put the same key (TX-06).
+        // Only one of the two branches runs, so both may put the same key.
         for (byte[] key : failure.puts) writes.put(key, success.puts);
         writes.addDeletes(success);
         writes.addDeletes(failure);
@@ -157,7 +168,7 @@ public final class RequestValidator {
     private static final class WriteSet {
         final Set<byte[]> puts = new TreeSet<>(KEY_ORDER);
 
-        /** Disjoint ranges, first key to first key after. */
+        /** Disjoint ranges, from start key to exclusive end. */
         private final TreeMap<byte[], byte[]> deletes = new TreeMap<>(KEY_ORDER);
 
         void put(byte[] key, Set<byte[]> allowed) {
@@ -169,8 +180,8 @@ public final class RequestValidator {
         void delete(Command.DeleteRange delete) {
             byte[] end = delete.rangeEnd();
             if (end.length == 0) end = Arrays.copyOf(delete.key(), delete.key().length + 1);
-            // A range up to "\0", which means all keys from here on, is taken literally by etcd's
-            // check: it is empty and overlaps with nothing.
+            // A range end of "\0" normally means unbounded, but etcd's check takes it literally, so
+            // the range is empty and overlaps nothing.
             delete(delete.key(), end);
         }
 

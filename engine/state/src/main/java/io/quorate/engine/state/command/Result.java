@@ -8,56 +8,62 @@ import io.quorate.engine.v2store.V2Result;
 
 import java.util.List;
 
-/** What a command answers. Revisions are the store's after the command (SE-09). */
+/** The result of applying a {@link Command}. */
 public sealed interface Result {
+    /** Returns the store revision after the command. */
     long revision();
 
-    /** {@code previous} is null when not asked for or when there was none. */
+    /**
+     * The result of a put. {@code previous} is null if it was not requested or the key did not
+     * exist.
+     */
     record Put(long revision, KeyValue previous) implements Result {}
 
-    /** {@code previous} is empty when not asked for. */
+    /** The result of a deletion. {@code previous} is empty if it was not requested. */
     record DeleteRange(long revision, long deleted, List<KeyValue> previous) implements Result {}
 
     /**
-     * One result for each operation of the branch taken, in order (TX-23). Inside another
-     * transaction the revision is 0, as etcd leaves that header empty (TX-19).
+     * The result of a transaction, with one result per operation of the executed branch. The
+     * revision of a nested transaction is 0, because etcd leaves its header empty.
      */
     record Txn(long revision, boolean succeeded, List<OpResult> results) implements Result {}
 
     record Compact(long revision) implements Result {}
 
     /**
-     * @param ttl seconds granted
+     * The result of a lease grant.
+     *
+     * @param ttl the granted TTL in seconds
      */
     record LeaseGrant(long revision, long id, long ttl) implements Result {}
 
-    /** The answer of a command that only says that it was done. */
+    /** The result of a command that returns no data. */
     record Done(long revision) implements Result {}
 
-    /** Whether auth is on, and the revision of users and roles (AU-03). */
+    /** Whether auth is enabled, and the auth revision. */
     record AuthStatus(long revision, boolean enabled, long authRevision) implements Result {}
 
     /**
-     * The user gets a token.
+     * The result of a successful authentication, for which a token can be issued.
      *
-     * @param authRevision at which the user gets it
-     * @param index of the log, which is a part of simple tokens (SE-100)
+     * @param authRevision the auth revision to put in the token
+     * @param index the log index, which is part of a simple token
      */
     record Authenticated(long revision, long authRevision, long index) implements Result {}
 
-    /** Names of users, of roles, or of the roles of a user, in the order of their bytes. */
+    /** A list of user or role names, sorted by their UTF-8 bytes. */
     record Names(long revision, List<String> names) implements Result {}
 
-    /** What a role permits, in the order of keys. */
+    /** The permissions of a role, sorted by key. */
     record Permissions(long revision, List<Permission> permissions) implements Result {}
 
-    /** The alarms that a command raised or cleared. */
+    /** The alarms that a command activated or deactivated. */
     record Alarms(long revision, List<Alarm> alarms) implements Result {}
 
-    /** What the tree of the v2 API says, which may be that it refuses. */
+    /** The result of a v2 store command, which may be a v2 error. */
     record V2Write(long revision, V2Result result) implements Result {}
 
-    /** The answer of one operation inside a transaction. */
+    /** The result of an operation in a transaction. */
     sealed interface OpResult {}
 
     record RangeOpResult(RangeResult range) implements OpResult {}

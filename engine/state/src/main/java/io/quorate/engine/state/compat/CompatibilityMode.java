@@ -9,15 +9,19 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The rules by which a state applies its log: our own, or etcd's where those differ (ADR 24). They
- * are kept with the state, so that a tool that replays the log finds them. A state that has never
- * been among etcd has no such row.
+ * Whether the log is applied in native mode, or in etcd-compatible mode where the two differ (ADR
+ * 24). The mode is stored with the state, so that offline tools replay the log in the same way. A
+ * state that has never been part of a mixed cluster has no stored mode.
  *
- * @param etcd empty for our own rules
- * @param sinceIndex index of the last entry that was applied by the other rules; 0 for none
+ * @param etcd the settings of the etcd members, or empty in native mode
+ * @param sinceIndex the index of the last entry that was applied in the other mode, or 0 if there
+ *     is none
  */
 public record CompatibilityMode(Optional<EtcdApplySettings> etcd, long sinceIndex) {
-    /** The name of the row in the keyspace meta. It belongs to one member, and in no file. */
+    /**
+     * The key in the {@code meta} keyspace. The record is local to a member, and is excluded from
+     * snapshot files.
+     */
     public static final String META_KEY = "rules";
 
     static final CompatibilityMode NATIVE = new CompatibilityMode(Optional.empty(), 0);
@@ -44,7 +48,7 @@ public record CompatibilityMode(Optional<EtcdApplySettings> etcd, long sinceInde
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    /** Whether they are etcd's. */
+    /** Returns whether the log is applied as etcd applies it. */
     public boolean isEtcdCompatible() {
         return etcd.isPresent();
     }

@@ -1,10 +1,10 @@
 package io.quorate.engine.state.compat;
 
 /**
- * Says that members of etcd's own may apply the same log. Etcd consults two of its settings when it
- * applies an entry, so they must be the same on all members.
+ * The two settings that etcd consults when it applies a log entry. In a mixed cluster, they must be
+ * the same on all members.
  *
- * @param minLeaseTtl seconds to which the TTL of a new lease is raised
- * @param maxLearners learners beyond which another one is refused
+ * @param minLeaseTtl the TTL in seconds to which shorter TTLs of new leases are raised
+ * @param maxLearners the maximum number of learners
  */
 public record EtcdApplySettings(long minLeaseTtl, int maxLearners) {}

@@ -1,17 +1,22 @@
 package io.quorate.engine.state.compat;
 
-/** The releases of etcd that apply a log alike, by the version of the cluster. */
+/** A group of etcd releases that apply the log identically, selected by the cluster version. */
 public enum EtcdReleaseLine {
-    /** None is agreed on yet, or 3.0, which etcd sets while a founder is missing, or up to 3.4. */
+    /**
+     * No cluster version yet, or a version up to 3.4. This includes 3.0, which etcd sets while an
+     * initial member is missing.
+     */
     EARLIER,
     V3_5,
     V3_6,
     V3_7,
-    /** One that came after this release. */
+    /** A version newer than this server knows. */
     LATER;
 
     /**
-     * @param version such as {@code 3.6.0}; empty for none
+     * Returns the group of a cluster version.
+     *
+     * @param version such as {@code 3.6.0}, or empty if there is none
      */
     public static EtcdReleaseLine of(String version) {
         if (version.startsWith("3.7.")) return V3_7;
@@ -20,12 +25,17 @@ public enum EtcdReleaseLine {
         return version.matches("|2\\..*|3\\.[0-4]\\..*") ? EARLIER : LATER;
     }
 
-    /** Whether the v2 store is part of the state, and has the last word on the members. */
+    /**
+     * Returns whether the v2 store is part of the state, and is the source of truth for membership.
+     */
     public boolean hasV2Store() {
         return this == EARLIER || this == V3_5;
     }
 
-    /** Whether only the member that answers a transaction looks at its outermost reads. */
+    /**
+     * Returns whether only the member that responds to a transaction executes its top-level range
+     * operations.
+     */
     public boolean readsOnProposerOnly() {
         return this == V3_5 || this == V3_6;
     }

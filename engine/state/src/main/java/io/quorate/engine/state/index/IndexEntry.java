@@ -4,20 +4,22 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * One version of a key, newest first: the index holds the newest, each points to the one it
- * replaced. Made by the apply thread and published with the index, read by any thread.
+ * One version of a key. The index holds the newest version, and each version links to the one that
+ * it replaced. The apply thread creates entries and publishes them with the index; any thread may
+ * read them.
  *
- * <p>All is fixed but two references, both dropped at some time and then never set again:
+ * <p>An entry is immutable, except for two references that can be cleared and are never set again:
  *
  * <ul>
- *   <li>{@code record} goes when the cache is full, never before the row is committed. A reader
- *       that misses it opens a view of the store, which then has the row.
- *   <li>{@code older} goes when compaction removes what is behind it. A reader at a past revision
- *       must look afterwards whether the compact revision has passed it.
+ *   <li>{@code record} is cleared on eviction from the cache, which happens only after the record
+ *       is committed. A reader that finds it missing can therefore open a view of the store and
+ *       read it there.
+ *   <li>{@code older} is cleared when compaction removes the older versions. A reader at a past
+ *       revision must check afterwards whether that revision has been compacted.
  * </ul>
  *
- * <p>There are as many as there are versions, so each has the fields that it needs and no more:
- * this class those of a key that was put once, {@link Updated} and {@link Full} those of others.
+ * <p>There is one entry per version, so its size matters. This class has only the fields for a
+ * key's first version or a tombstone; {@link Updated} and {@link Full} add the others.
  */
 public sealed class IndexEntry {
     private static final VarHandle RECORD;
@@ -38,7 +40,7 @@ public sealed class IndexEntry {
 
     public final long mainRevision;
 
-    /** The sub revision, or its complement for a tombstone. */
+    /** The sub revision, or its bitwise complement for a tombstone. */
     private final int subAndTombstone;
 
     private IndexEntry older;
@@ -53,7 +55,7 @@ public sealed class IndexEntry {
         this.record = record;
     }
 
-    /** The version that a put makes. */
+    /** Returns the entry for a put, using the smallest class that can represent it. */
     public static IndexEntry put(
             byte[] key,
             long mainRevision,
@@ -84,7 +86,7 @@ public sealed class IndexEntry {
         return new IndexEntry(key, mainRevision, ~subRevision, older, record);
     }
 
-    /** The same version, behind an older one whose key it shares. */
+    /** Returns a copy of this version that links to {@code older} and shares its key array. */
     public IndexEntry withOlder(IndexEntry older) {
         return tombstone()
                 ? tombstone(older.key, mainRevision, subRevision(), older, record())
@@ -99,7 +101,7 @@ public sealed class IndexEntry {
                         record());
     }
 
-    /** A later put of a key, without a lease. */
+    /** An update of an existing key, without a lease. */
     private static final class Updated extends IndexEntry {
         private final long createRevision;
         private final int version;
@@ -128,7 +130,7 @@ public sealed class IndexEntry {
         }
     }
 
-    /** A put with a lease, or one of a key that was put more than two billion times. */
+    /** A put with a lease, or with a version that does not fit in an int. */
     private static final class Full extends IndexEntry {
         private final long createRevision;
         private final long version;
@@ -173,22 +175,22 @@ public sealed class IndexEntry {
         return subAndTombstone < 0;
     }
 
-    /** Main revision that made this generation, 0 for a tombstone. */
+    /** Returns the revision that created the key's current generation, or 0 for a tombstone. */
     public long createRevision() {
         return subAndTombstone < 0 ? 0 : mainRevision;
     }
 
-    /** Puts in this generation, 0 for a tombstone. */
+    /** Returns the number of puts in this generation, or 0 for a tombstone. */
     public long version() {
         return subAndTombstone < 0 ? 0 : 1;
     }
 
-    /** Lease attached, 0 for none. */
+    /** Returns the ID of the attached lease, or 0 if there is none. */
     public long lease() {
         return 0;
     }
 
-    /** The record of this version as it is stored, or null when only the store has it. */
+    /** Returns the encoded record, or null if it must be read from the store. */
     public byte[] record() {
         return (byte[]) RECORD.getAcquire(this);
     }
@@ -206,7 +208,8 @@ public sealed class IndexEntry {
     }
 
     /**
-     * The newest version at or before a main revision, tombstone or not; null when there is none.
+     * Returns the newest version at or before a revision, which may be a tombstone, or null if
+     * there is none.
      */
     public IndexEntry newestAt(long revision) {
         IndexEntry entry = this;
@@ -214,12 +217,13 @@ public sealed class IndexEntry {
         return entry;
     }
 
-    /** The version that a reader at this revision sees; null when the key did not exist then. */
+    /** Returns the version that is visible at a revision, or null if the key did not exist then. */
     public IndexEntry visibleAt(long revision) {
         IndexEntry entry = newestAt(revision);
         return entry == null || entry.tombstone() ? null : entry;
     }
 
+    /** Returns 1 for a put and 0 for a tombstone. */
     int liveCount() {
         return subAndTombstone < 0 ? 0 : 1;
     }

@@ -4,18 +4,21 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * Sorts versions by their keys; those of one key stay in the order in which they come.
+ * A stable sort of index entries by key, optimized for millions of entries.
  *
- * <p>To compare keys of millions of entries is to wait for memory: each is in a place of its own.
- * So their next eight bytes behind what they all begin with are put side by side, with the place of
- * each in the lowest bits, and these numbers are sorted. What they cannot tell apart is sorted
- * again by what follows.
+ * <p>A comparison sort would be dominated by cache misses, because each key is a separate heap
+ * object. Instead, the eight bytes after the keys' common prefix are packed into a {@code long}
+ * array, with each entry's position in the low bits, and that array is sorted. Runs with equal
+ * values are then sorted recursively by their following bytes.
  */
 public final class IndexEntrySorter {
-    /** So few share a cache; they are compared key by key. */
+    /** Ranges up to this size fit in the CPU cache, and are sorted by comparing keys. */
     private static final int COMPARISON_SORT_THRESHOLD = 32;
 
-    /** What is alike for longer is compared too; keys that differ in zeros at their end are. */
+    /**
+     * Recursion limit, after which keys are compared directly. Keys that differ only in trailing
+     * zeros reach it.
+     */
     private static final int MAX_ROUNDS = 16;
 
     private static final Comparator<IndexEntry> BY_KEY =
@@ -34,12 +37,14 @@ public final class IndexEntrySorter {
             return;
         }
         int prefix = commonPrefix(entries, from, to);
-        if (prefix == Integer.MAX_VALUE) return; // versions of one key
+        if (prefix == Integer.MAX_VALUE) return; // all entries have the same key
         long indexMask = Long.highestOneBit(count) * 2 - 1;
         long[] words = new long[count];
         for (int i = 0; i < count; i++) {
             long word = KeyPrefixes.prefixOf(entries[from + i].key, prefix);
-            words[i] = (word & ~indexMask | i) ^ Long.MIN_VALUE; // sorted as unsigned
+            words[i] =
+                    (word & ~indexMask | i)
+                            ^ Long.MIN_VALUE; // flip the sign bit for unsigned order
         }
         Arrays.parallelSort(words);
         IndexEntry[] unsorted = Arrays.copyOfRange(entries, from, to);
@@ -52,7 +57,10 @@ public final class IndexEntrySorter {
         }
     }
 
-    /** Bytes that all keys begin with alike; MAX_VALUE when there is one key only. */
+    /**
+     * Returns the length of the keys' common prefix, or {@link Integer#MAX_VALUE} if all keys are
+     * equal.
+     */
     private static int commonPrefix(IndexEntry[] entries, int from, int to) {
         byte[] first = entries[from].key;
         int prefix = Integer.MAX_VALUE;

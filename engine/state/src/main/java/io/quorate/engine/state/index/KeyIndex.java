@@ -1,58 +1,62 @@
 package io.quorate.engine.state.index;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * The keys in order: a B+tree whose published nodes never change.
+ * The ordered in-memory index of all keys: a copy-on-write B+ tree.
  *
- * <p>The apply thread is the only writer. It works on the newest tree: a node made since the last
- * {@link #freeze()} belongs to the writer and is changed in place, an older one is copied first. So
- * a change copies one path, a command of many changes copies each node once, and loading a store
- * copies nothing. {@code freeze} hands out the root as it stands; readers keep it as long as they
- * like without a lock.
+ * <p>The apply thread is the only writer. It mutates nodes that were created since the last {@link
+ * #freeze()} in place, and copies older nodes first. A single update therefore copies one path, a
+ * command with many updates copies each node at most once, and bulk loading copies nothing. Readers
+ * can use a frozen root indefinitely without locking.
  *
- * <p>Every node knows how many keys below it are live, that is, not deleted at the newest revision:
- * counting a range of the newest revision takes two descents, whatever its size.
+ * <p>Each node counts the live keys in its subtree, that is, those not deleted at the newest
+ * revision. Counting a range at that revision takes two descents, regardless of the size of the
+ * range.
  */
 public final class KeyIndex {
-    /** Most entries of a leaf and most children of an inner node. */
+    /** Maximum number of entries in a leaf, or of children in an inner node. */
     private static final int NODE_CAPACITY = 64;
 
-    /** Two neighbours that fit in this together are merged. */
+    /** Two siblings are merged if their combined size is at most this. */
     private static final int MAX_MERGED_SIZE = 48;
 
     private static final int MERGE_THRESHOLD = 16;
 
-    /** What nodes hold that are made at once, so that the next keys need not split each of them. */
+    /**
+     * Size of bulk-loaded nodes. The free slots keep the next inserts from splitting every node.
+     */
     private static final int BULK_LOAD_SIZE = 56;
 
-    /** More inner nodes than this above each other would need more keys than there can be. */
+    /** Upper bound on the tree height; more levels would need an impossible number of keys. */
     private static final int MAX_DEPTH = 32;
 
     private long epoch = 1;
     private Node root = new Leaf(epoch, new IndexEntry[8], 0, 0, KeyPrefixes.EMPTY);
 
-    /** Inner nodes from the root down to the place of the running operation. */
+    /** The inner nodes on the path of the current operation, from the root down. */
     private final Inner[] path = new Inner[MAX_DEPTH];
 
-    /** Which child of each the way takes. */
+    /** The child taken at each node of {@link #path}. */
     private final int[] childIndexes = new int[MAX_DEPTH];
 
     private int depth;
 
-    /** Right half of the node just split by {@link #put}, or null. */
-    private Node splitSibling;
+    /** The right sibling that a split in {@link #put} just created, or null. */
+    private @Nullable Node splitSibling;
 
-    /** Change of the number of live keys by the running operation. */
+    /** The change in the number of live keys caused by the current operation. */
     private int liveDelta;
 
     /**
-     * The index of many keys at once: each node is made once, and filled.
+     * Bulk-loads an index.
      *
-     * @param entries version of each key, in order of the keys
-     * @param count of them that count
+     * @param entries the newest version of each key, sorted by key
+     * @param count the number of array elements to use
      */
     public static KeyIndex of(IndexEntry[] entries, int count) {
         KeyIndex index = new KeyIndex();
@@ -86,22 +90,23 @@ public final class KeyIndex {
         return parents;
     }
 
-    /** The tree as it is now, safe to publish. */
+    /** Returns the current root, which is immutable from now on and can be published. */
     public Node freeze() {
         epoch++;
         return root;
     }
 
-    /** The newest tree, for the writer only. */
+    /** Returns the current root, which may still be mutated. Apply thread only. */
     public Node root() {
         return root;
     }
 
     /**
-     * Adds a key, or a version of it, in one descent.
+     * Adds a key, or a new version of a key, in one descent.
      *
-     * <p>Down and up again in loops: a recursion is inlined into itself and into its callers, which
-     * took the compiler a second and more. {@code bin/etcd} lets it inline only shorter methods.
+     * <p>The implementation is iterative because the JIT compiler inlines a recursive one into
+     * itself and its callers, which took it a second or more. {@code bin/etcd} limits inlining to
+     * shorter methods.
      */
     public void put(byte[] key, VersionFactory factory) {
         splitSibling = null;
@@ -115,7 +120,7 @@ public final class KeyIndex {
         if (splitSibling != null) growRoot();
     }
 
-    /** Forgets a key altogether; it must be there. */
+    /** Removes a key with all its versions. The key must be present. */
     public void remove(byte[] key) {
         Leaf leaf = descend(key);
         Node child = remove(leaf, key);
@@ -128,7 +133,10 @@ public final class KeyIndex {
         if (root.size == 0) root = new Leaf(epoch, new IndexEntry[8], 0, 0, KeyPrefixes.EMPTY);
     }
 
-    /** The leaf of a key; the way to it is noted in {@link #path} and {@link #childIndexes}. */
+    /**
+     * Returns the leaf for a key, and records the path to it in {@link #path} and {@link
+     * #childIndexes}.
+     */
     private Leaf descend(byte[] key) {
         depth = 0;
         Node node = root;
@@ -142,7 +150,7 @@ public final class KeyIndex {
         return (Leaf) node;
     }
 
-    /** The lowest node of the way that is left, which ends above it now. */
+    /** Removes and returns the last node of the recorded path. */
     private Inner popPath() {
         depth--;
         Inner inner = path[depth];
@@ -167,7 +175,9 @@ public final class KeyIndex {
         splitSibling = null;
     }
 
-    /** The newest version of a key, maybe a tombstone; null when the key is not known. */
+    /**
+     * Returns the newest version of a key, which may be a tombstone, or null if the key is absent.
+     */
     public static IndexEntry get(Node node, byte[] key) {
         while (node instanceof Inner inner) node = inner.children[inner.childIndex(key)];
         Leaf leaf = (Leaf) node;
@@ -175,14 +185,17 @@ public final class KeyIndex {
         return index < 0 ? null : leaf.entries[index];
     }
 
-    /** Live keys in [from, to); a null bound is open. */
-    public static int count(Node root, byte[] from, byte[] to) {
+    /** Returns the number of live keys in [from, to). A null bound means unbounded. */
+    public static int count(Node root, byte @Nullable [] from, byte @Nullable [] to) {
         int before = from == null ? 0 : rank(root, from);
         int beforeEnd = to == null ? root.liveKeys : rank(root, to);
         return Math.max(0, beforeEnd - before);
     }
 
-    /** Visits the keys in [from, to) upwards until the visitor says stop; a null bound is open. */
+    /**
+     * Visits the keys in [from, to) in ascending order, and returns false if the visitor stopped
+     * the scan. A null bound means unbounded.
+     */
     public static boolean ascend(Node node, byte[] from, byte[] to, Visitor visitor) {
         return switch (node) {
             case Leaf leaf -> leaf.ascend(from, to, visitor);
@@ -190,7 +203,7 @@ public final class KeyIndex {
         };
     }
 
-    /** Visits the keys in [from, to) downwards until the visitor says stop. */
+    /** Like {@link #ascend(Node, byte[], byte[], Visitor)}, but in descending order. */
     static boolean descend(Node node, byte[] from, byte[] to, Visitor visitor) {
         return switch (node) {
             case Leaf leaf -> leaf.descend(from, to, visitor);
@@ -198,11 +211,12 @@ public final class KeyIndex {
         };
     }
 
-    private static boolean ascend(Inner inner, byte[] from, byte[] to, Visitor visitor) {
+    private static boolean ascend(
+            Inner inner, byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
         int first = from == null ? 0 : inner.childIndex(from);
         int last = to == null ? inner.size - 1 : inner.childIndex(to);
         for (int i = first; i <= last; i++) {
-            // Only the outer children can hold keys outside the range.
+            // Only the first and last child can contain keys outside the range.
             byte[] low = i == first ? from : null;
             byte[] high = i == last ? to : null;
             if (!ascend(inner.children[i], low, high, visitor)) return false;
@@ -210,7 +224,8 @@ public final class KeyIndex {
         return true;
     }
 
-    private static boolean descend(Inner inner, byte[] from, byte[] to, Visitor visitor) {
+    private static boolean descend(
+            Inner inner, byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
         int first = from == null ? 0 : inner.childIndex(from);
         int last = to == null ? inner.size - 1 : inner.childIndex(to);
         for (int i = last; i >= first; i--) {
@@ -221,7 +236,7 @@ public final class KeyIndex {
         return true;
     }
 
-    /** The live key that has {@code rank} live keys below it; there must be one. */
+    /** Returns the live key with the given zero-based rank, which must exist. */
     public static IndexEntry select(Node node, int rank) {
         while (node instanceof Inner inner) {
             int child = 0;
@@ -234,7 +249,7 @@ public final class KeyIndex {
         return leaf.entries[index];
     }
 
-    /** Live keys below {@code key}. */
+    /** Returns the number of live keys that are less than {@code key}. */
     private static int rank(Node node, byte[] key) {
         int rank = 0;
         while (node instanceof Inner inner) {
@@ -266,7 +281,8 @@ public final class KeyIndex {
     private Leaf insert(Leaf leaf, int index, IndexEntry entry) {
         if (leaf.size == NODE_CAPACITY) return splitAndInsert(leaf, index, entry);
         boolean grow = leaf.epoch != epoch || leaf.size == leaf.entries.length;
-        // The writer's own leaf gets room for the next ones, since a bulk load fills it at once.
+        // Allocate spare slots, because further inserts into the same leaf are likely before the
+        // next freeze.
         IndexEntry[] entries =
                 grow ? new IndexEntry[Math.min(NODE_CAPACITY, (leaf.size + 8) & ~7)] : leaf.entries;
         if (grow) System.arraycopy(leaf.entries, 0, entries, 0, index);
@@ -283,7 +299,7 @@ public final class KeyIndex {
     }
 
     private Leaf splitAndInsert(Leaf leaf, int index, IndexEntry entry) {
-        // Keys that arrive in order leave full leaves behind.
+        // Split at the end for an append, so that ascending inserts leave full leaves.
         int middle = index == NODE_CAPACITY ? NODE_CAPACITY : NODE_CAPACITY / 2;
         Leaf left = slice(leaf, 0, middle);
         Leaf right = slice(leaf, middle, NODE_CAPACITY);
@@ -327,7 +343,7 @@ public final class KeyIndex {
         left.liveKeys -= right.liveKeys;
         if (index > middle) right.insert(index - middle, separator, child);
         else left.insert(index, separator, child);
-        // The new child's keys were counted in the node before the split.
+        // Recount, because the new child's keys were attributed to the node before the split.
         left.liveKeys = countLive(left);
         right.liveKeys = countLive(right);
         splitSibling = right;
@@ -345,7 +361,7 @@ public final class KeyIndex {
 
     private Leaf remove(Leaf leaf, byte[] key) {
         int index = leaf.find(key);
-        if (index < 0) throw new IllegalStateException("the index lost a key that it held");
+        if (index < 0) throw new IllegalStateException("the key to remove is not in the index");
         liveDelta = -leaf.entries[index].liveCount();
         Leaf node = mutable(leaf);
         System.arraycopy(node.entries, index + 1, node.entries, index, node.size - index - 1);
@@ -401,7 +417,7 @@ public final class KeyIndex {
 
     private Inner mutable(Inner inner) {
         if (inner.epoch == epoch) return inner;
-        // Bounds change only with splits and merges, which replace the array: it may be shared.
+        // The separators can be shared, because every change to them replaces the array.
         Node[] children = inner.children.clone();
         return new Inner(
                 epoch, inner.separators, inner.prefixes, children, inner.size, inner.liveKeys);
@@ -424,28 +440,30 @@ public final class KeyIndex {
         return liveKeys;
     }
 
-    /** Makes the next version of a key. */
+    /** Creates the next version of a key. */
     public interface VersionFactory {
         /**
-         * @param entries the newest version until now, null for a new key
+         * Returns the new version.
+         *
+         * @param entries the current newest version, or null for a new key
          */
         IndexEntry create(IndexEntry entries);
     }
 
-    /** Sees the newest version of each key. */
+    /** Receives the newest version of each key in a scan. */
     public interface Visitor {
-        /** False to stop. */
+        /** Returns false to stop the scan. */
         boolean visit(IndexEntry newest);
     }
 
-    /** A part of the tree. Once frozen it is never changed. */
+    /** A tree node. It is immutable once the tree has been frozen. */
     public abstract static sealed class Node {
         final long epoch;
 
-        /** Entries of a leaf, children of an inner node. */
+        /** Number of entries in a leaf, or of children in an inner node. */
         int size;
 
-        /** Keys below that are not deleted. */
+        /** Number of keys in this subtree that are not deleted. */
         public int liveKeys;
 
         Node(long epoch, int size, int liveKeys) {
@@ -458,7 +476,7 @@ public final class KeyIndex {
     private static final class Leaf extends Node {
         final IndexEntry[] entries;
 
-        /** The words of the entries' keys. */
+        /** Search prefixes of the entries' keys. */
         KeyPrefixes prefixes;
 
         Leaf(long epoch, IndexEntry[] entries, int size, int liveKeys, KeyPrefixes prefixes) {
@@ -467,7 +485,10 @@ public final class KeyIndex {
             this.prefixes = prefixes;
         }
 
-        /** Once the key has been put at its place among the entries. */
+        /**
+         * Returns the search prefixes after {@code key} has been inserted into {@code newEntries}
+         * at {@code index}.
+         */
         KeyPrefixes prefixesWith(int index, byte[] key, IndexEntry[] newEntries) {
             byte[] neighbor =
                     index > 0 ? newEntries[index - 1].key : size > 0 ? newEntries[1].key : key;
@@ -477,7 +498,7 @@ public final class KeyIndex {
             return KeyPrefixes.of(size + 1, i -> newEntries[i].key);
         }
 
-        /** Place of the key, or the complement of the place where it would stand. */
+        /** Returns the index of a key, or the bitwise complement of its insertion point. */
         int find(byte[] key) {
             if (size == 0) return ~0;
             int position = prefixes.compareToCommonPrefix(key, entries[0].key);
@@ -496,13 +517,13 @@ public final class KeyIndex {
             return ~low;
         }
 
-        /** Place of the first entry at or after the key. */
+        /** Returns the index of the first entry at or after a key. */
         int lowerBound(byte[] key) {
             int index = find(key);
             return index < 0 ? ~index : index;
         }
 
-        boolean ascend(byte[] from, byte[] to, Visitor visitor) {
+        boolean ascend(byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
             int end = to == null ? size : lowerBound(to);
             for (int i = from == null ? 0 : lowerBound(from); i < end; i++) {
                 if (!visitor.visit(entries[i])) return false;
@@ -510,7 +531,7 @@ public final class KeyIndex {
             return true;
         }
 
-        boolean descend(byte[] from, byte[] to, Visitor visitor) {
+        boolean descend(byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
             int start = from == null ? 0 : lowerBound(from);
             for (int i = (to == null ? size : lowerBound(to)) - 1; i >= start; i--) {
                 if (!visitor.visit(entries[i])) return false;
@@ -520,10 +541,13 @@ public final class KeyIndex {
     }
 
     private static final class Inner extends Node {
-        /** No key below child i is smaller than bounds[i]; the first bound is not looked at. */
+        /**
+         * {@code separators[i]} is a lower bound for the keys of child i. The first element is
+         * unused.
+         */
         byte[][] separators;
 
-        /** The words of the bounds, from the second on. */
+        /** Search prefixes of the separators, excluding the first. */
         KeyPrefixes prefixes;
 
         final Node[] children;
@@ -545,7 +569,7 @@ public final class KeyIndex {
             return KeyPrefixes.of(size - 1, i -> separators[i + 1]);
         }
 
-        /** The one child that may hold the key. */
+        /** Returns the index of the only child that can contain a key. */
         int childIndex(byte[] key) {
             if (size == 1) return 0;
             int position = prefixes.compareToCommonPrefix(key, separators[1]);

@@ -7,13 +7,12 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 
 /**
- * The beginnings of the ordered keys in a node of the tree: how many bytes all have in common, and
- * the eight bytes of each behind those, as unsigned numbers. Most searches go by these, which lie
- * side by side, and look at one key in the end, instead of at one in a place of its own for each
- * step.
+ * Abbreviated keys that speed up the search within a B+ tree node. For each of the node's sorted
+ * keys, it stores the eight bytes after their common prefix as an unsigned number. A binary search
+ * compares these contiguous numbers and usually dereferences only one key, which avoids a cache
+ * miss per step.
  *
- * <p>Keys that are shorter count as if zeros followed, so equal words say nothing about their keys.
- * Immutable.
+ * <p>Short keys are padded with zeros, so equal prefixes do not imply equal keys. Immutable.
  */
 final class KeyPrefixes {
     static final KeyPrefixes EMPTY = new KeyPrefixes(0, new long[0]);
@@ -40,10 +39,10 @@ final class KeyPrefixes {
     }
 
     /**
-     * Where a key stands: before all keys of the node (negative), behind all (positive), or where
-     * its word says (0).
+     * Compares a key with the node's common prefix. A negative result means that it precedes all
+     * keys of the node, a positive one that it follows them, and 0 that it shares the prefix.
      *
-     * @param nodeKey a key of the node
+     * @param nodeKey any key of the node
      */
     int compareToCommonPrefix(byte[] key, byte[] nodeKey) {
         return Arrays.compareUnsigned(
@@ -54,12 +53,15 @@ final class KeyPrefixes {
         return prefixOf(key, commonLength);
     }
 
-    /** How the key with the number {@code i} compares to one with that word; 0 when unknown. */
+    /**
+     * Compares the i-th abbreviated key with {@code prefix}. A result of 0 means that the full keys
+     * must be compared.
+     */
     int compare(int i, long prefix) {
         return Long.compareUnsigned(prefixes[i], prefix);
     }
 
-    /** With a key more, for which {@link #compareToCommonPrefix} is 0. */
+    /** Returns a copy with a key inserted. The key must share the common prefix. */
     KeyPrefixes insert(int index, byte[] key) {
         long[] copy = new long[prefixes.length + 1];
         System.arraycopy(prefixes, 0, copy, 0, index);
@@ -75,7 +77,7 @@ final class KeyPrefixes {
         return new KeyPrefixes(commonLength, copy);
     }
 
-    /** Eight bytes of a key from this one on, with zeros behind its end. */
+    /** Returns eight bytes of a key, starting at {@code from} and padded with zeros. */
     static long prefixOf(byte[] key, int from) {
         if (key.length - from >= Long.BYTES) return (long) BYTES.get(key, from);
         long prefix = 0;

@@ -1,15 +1,17 @@
 package io.quorate.engine.state.index;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 
 /**
- * The keys that a request means (KV-04..KV-07).
+ * The key range of a request, decoded from etcd's {@code key} and {@code range_end} fields.
  *
- * @param from first key
- * @param to first key after the range, null for no end
- * @param single whether it is the one key {@code from}
+ * @param from the first key
+ * @param to the exclusive upper bound, or null if there is none
+ * @param single whether the range is just the key {@code from}
  */
-public record KeyRange(byte[] from, byte[] to, boolean single) {
+public record KeyRange(byte[] from, byte @Nullable [] to, boolean single) {
     public static KeyRange of(byte[] key, byte[] rangeEnd) {
         if (rangeEnd.length == 0) return new KeyRange(key, key, true);
         boolean unbounded = rangeEnd.length == 1 && rangeEnd[0] == 0;
@@ -22,7 +24,7 @@ public record KeyRange(byte[] from, byte[] to, boolean single) {
                 && (to == null || Arrays.compareUnsigned(key, to) < 0);
     }
 
-    /** Live keys of the newest revision in the range. */
+    /** Returns the number of live keys in the range at the newest revision. */
     public int count(KeyIndex.Node root) {
         if (!single) return KeyIndex.count(root, from, to);
         IndexEntry newest = KeyIndex.get(root, from);

@@ -3,19 +3,19 @@ package io.quorate.engine.state.lease;
 import io.quorate.engine.state.command.Command;
 
 /**
- * What the log says about a lease. When it ends is not in here: the leader alone counts the time
- * (SE-70, SE-75), and its decision comes back as {@link Command.LeaseRevoke}.
+ * The replicated state of a lease. It has no expiry time: only the leader measures time, and it
+ * proposes a {@link Command.LeaseRevoke} when the lease expires.
  *
- * @param id any number but 0
- * @param ttl seconds granted
- * @param remainingTtl seconds that were left at the last checkpoint (SE-74), 0 when there was none
- *     or when the lease was renewed since
+ * @param id any number except 0
+ * @param ttl the granted TTL in seconds
+ * @param remainingTtl the seconds that remained at the last checkpoint, or 0 if there was none or
+ *     the lease has been renewed since
  */
 public record Lease(long id, long ttl, long remainingTtl) {
-    /** Seconds; LE-05. */
+    /** The largest TTL that can be granted, as in etcd. */
     public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-    /** Seconds that a leader gives the lease when it begins to count (SE-72). */
+    /** Returns the seconds from which a new leader starts counting down. */
     public long effectiveTtl() {
         return remainingTtl > 0 ? remainingTtl : ttl;
     }

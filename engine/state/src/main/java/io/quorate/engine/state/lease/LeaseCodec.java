@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A lease as etcd keeps it: the id as 8 bytes big-endian, to the wire form of leasepb.Lease: ID 1,
- * TTL 2, RemainingTTL 3, zero fields left out.
+ * Encodes a lease as etcd stores it. The key is the ID as 8 big-endian bytes, and the value is a
+ * {@code leasepb.Lease} (ID 1, TTL 2, RemainingTTL 3).
  */
 public final class LeaseCodec {
     private LeaseCodec() {}
@@ -39,7 +39,10 @@ public final class LeaseCodec {
     }
 
     /**
-     * @throws StorageException.CorruptionException when it is not the row of this lease
+     * Decodes a lease.
+     *
+     * @throws StorageException.CorruptionException if the record is malformed or does not match its
+     *     key
      */
     public static Lease decode(byte[] key, byte[] record) {
         try {
@@ -54,7 +57,7 @@ public final class LeaseCodec {
 
     private static StorageException malformed(byte[] key) {
         return new StorageException.CorruptionException(
-                "keyspace lease, row "
+                "keyspace lease, record "
                         + HexFormat.of().formatHex(key)
                         + ": not a leasepb.Lease; restore this member from a snapshot or from its"
                         + " peers",

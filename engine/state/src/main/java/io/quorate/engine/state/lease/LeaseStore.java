@@ -20,21 +20,21 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The leases and the keys attached to each. Which lease a key has is in its {@link IndexEntry}, and
- * in its row; the sets here are the way back.
+ * The leases and the keys attached to each. A key's lease is recorded in its {@link IndexEntry} and
+ * its stored record; the key sets here are the reverse index.
  *
- * <p>The apply thread changes it, any thread reads. What a command attaches and detaches shows when
- * the command is over, to all at once.
+ * <p>The apply thread writes, and any thread reads. The attachments and detachments of a command
+ * become visible atomically when the command ends.
  */
 public final class LeaseStore {
     private final Map<Long, LeaseEntry> byId = new ConcurrentHashMap<>();
 
-    /** What the running command does, in order. */
+    /** The attachments and detachments of the current command, in order. */
     private final List<KeyChange> pendingChanges = new ArrayList<>();
 
     private LeaseStore() {}
 
-    /** Takes the leases of a store, and the keys of its index. */
+    /** Loads the leases from a view, and their attached keys from the index. */
     public static LeaseStore load(ReadView view, KeyIndex index) {
         LeaseStore leases = new LeaseStore();
         try (Cursor cursor = view.cursor(Keyspaces.LEASE, null, null, false)) {
@@ -70,7 +70,10 @@ public final class LeaseStore {
         return all;
     }
 
-    /** Its keys in order; empty for a lease that is not there. */
+    /**
+     * Returns the keys attached to a lease in ascending order, or an empty list if the lease does
+     * not exist.
+     */
     public List<byte[]> keys(long id) {
         LeaseEntry entry = byId.get(id);
         if (entry == null) return List.of();
@@ -82,7 +85,7 @@ public final class LeaseStore {
         return List.of(keys);
     }
 
-    /** Makes a lease (LE-02..LE-05). The proposer has raised the TTL to the least one. */
+    /** Creates a lease. The proposer has already enforced the minimum TTL. */
     public Lease grant(Command.LeaseGrant grant, WriteBatch batch) {
         if (grant.id() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
         if (grant.ttl() > Lease.MAX_TTL_SECONDS) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
@@ -93,9 +96,7 @@ public final class LeaseStore {
         return lease;
     }
 
-    /**
-     * Notes what is left of each TTL (SE-74); a lease that is gone meanwhile needs no checkpoint.
-     */
+    /** Persists the remaining TTLs. Leases that no longer exist are skipped. */
     public void checkpoint(Command.LeaseCheckpoint command, WriteBatch batch) {
         for (Command.Checkpoint checkpoint : command.checkpoints()) {
             LeaseEntry entry = byId.get(checkpoint.id());
@@ -106,7 +107,7 @@ public final class LeaseStore {
         }
     }
 
-    /** The keys are the caller's to delete in the same command, after this. */
+    /** Removes a lease. The caller must then delete its keys as part of the same command. */
     public void revoke(long id, WriteBatch batch) {
         LeaseCodec.delete(id, batch);
         byId.remove(id);
@@ -117,10 +118,9 @@ public final class LeaseStore {
     }
 
     /**
-     * Takes a key from the lease it had and gives it to another one, or to none (SE-78).
+     * Moves a key from one lease to another. A lease ID of 0 means no lease.
      *
      * @param key the array that all versions of the key share in the index
-     * @param oldLease 0 for none, as {@code newLease}
      */
     public void reassign(byte[] key, long oldLease, long newLease) {
         if (oldLease == newLease) return;
@@ -134,7 +134,7 @@ public final class LeaseStore {
         if (id != 0) pendingChanges.add(new KeyChange(id, key, true));
     }
 
-    /** Shows what the command did. */
+    /** Publishes the attachments and detachments of the current command. */
     public void endCommand() {
         if (pendingChanges.isEmpty()) return;
         synchronized (this) {
@@ -145,7 +145,7 @@ public final class LeaseStore {
 
     private void applyChange(KeyChange change) {
         LeaseEntry entry = byId.get(change.id);
-        if (entry == null) return; // of a store that was left with keys of no lease
+        if (entry == null) return; // the store has a key whose lease does not exist
         if (change.attach) entry.keys.add(change.key);
         else entry.keys.remove(change.key);
     }
@@ -156,8 +156,9 @@ public final class LeaseStore {
         volatile Lease lease;
 
         /**
-         * By identity: while a key is live, all its versions share one array. Small, for there may
-         * be many leases of one key. Guarded by the monitor of the outer object.
+         * Compared by identity, because all versions of a live key share one array. The initial
+         * capacity is small, because there may be many leases with a single key. Guarded by the
+         * enclosing instance.
          */
         final Set<byte[]> keys = Collections.newSetFromMap(new IdentityHashMap<>(1));
 

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The downgrade that runs, if any. Changed by the apply thread, read by any thread. */
+/** The persisted downgrade state. The apply thread writes, and any thread reads. */
 public final class DowngradeState {
     private static final byte[] KEY = MetaStore.key("downgrade");
     private static final Pattern TARGET = Pattern.compile("\"target-version\":\"([0-9.]*)\"");

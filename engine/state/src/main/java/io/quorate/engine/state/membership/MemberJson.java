@@ -10,9 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A member as etcd keeps it: a JSON object with {@code id} (a number, unsigned), {@code peerURLs},
- * {@code isLearner}, {@code name} and {@code clientURLs}, the last three left out when false or
- * empty. Writes what Go's encoder writes; reads any JSON object and passes over other fields.
+ * Converts members to and from etcd's JSON: an object with {@code id} (an unsigned number), {@code
+ * peerURLs}, {@code isLearner}, {@code name} and {@code clientURLs}. The last three are omitted if
+ * they are false or empty. The output is identical to that of Go's encoder, and unknown input
+ * fields are ignored.
  */
 public final class MemberJson {
     private final String text;
@@ -24,6 +25,7 @@ public final class MemberJson {
         this.json = new JsonReader(text);
     }
 
+    /** Encodes a member as UTF-8 JSON. */
     public static byte[] write(Member member) {
         JsonWriter json = JsonWriter.goCompatible();
         write(member, json);
@@ -50,7 +52,9 @@ public final class MemberJson {
     }
 
     /**
-     * @throws StorageException.CorruptionException when it is not such an object
+     * Decodes a member.
+     *
+     * @throws StorageException.CorruptionException if the JSON is not a member
      */
     public static Member read(byte[] json) {
         return new MemberJson(new String(json, StandardCharsets.UTF_8)).parse();
@@ -61,7 +65,7 @@ public final class MemberJson {
             return readMember();
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(
-                    "keyspace members: not a member: "
+                    "keyspace members: cannot parse member "
                             + text
                             + "; restore this member from a snapshot or from its peers",
                     e);
@@ -69,8 +73,8 @@ public final class MemberJson {
     }
 
     /**
-     * The context of a promotion as etcd writes it: it names the member and says that nothing else
-     * is meant.
+     * Encodes the context of a configuration change that promotes a learner, as etcd does: the
+     * member ID and the {@code isPromote} flag.
      */
     public static byte[] writePromotion(long id) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("id").unsigned(id);
@@ -79,9 +83,9 @@ public final class MemberJson {
     }
 
     /**
-     * Whether the context of a membership change says that it promotes a learner.
+     * Returns whether the context of a configuration change marks it as a learner promotion.
      *
-     * @throws StorageException.CorruptionException when it is not such an object
+     * @throws StorageException.CorruptionException if the JSON is not a member
      */
     public static boolean isPromotion(byte[] json) {
         MemberJson reader = new MemberJson(new String(json, StandardCharsets.UTF_8));
@@ -89,7 +93,7 @@ public final class MemberJson {
         return reader.promotion;
     }
 
-    /** Members as a JSON array. */
+    /** Encodes members as a JSON array. */
     public static byte[] writeList(List<Member> members) {
         JsonWriter json = JsonWriter.goCompatible().beginArray();
         for (Member member : members) write(member, json);
@@ -97,7 +101,9 @@ public final class MemberJson {
     }
 
     /**
-     * @throws StorageException.CorruptionException when it is not an array of such objects
+     * Decodes a JSON array of members.
+     *
+     * @throws StorageException.CorruptionException if the JSON is not such an array
      */
     public static List<Member> readList(byte[] json) {
         MemberJson reader = new MemberJson(new String(json, StandardCharsets.UTF_8));
@@ -133,7 +139,7 @@ public final class MemberJson {
         return new Member(id, name, peerUrls, clientUrls, learner);
     }
 
-    /** An array of texts, or null for none. */
+    /** Reads an array of strings. A JSON null is read as an empty list. */
     private List<String> readStrings() {
         if (json.kind() == JsonReader.Kind.LITERAL) {
             json.skip();

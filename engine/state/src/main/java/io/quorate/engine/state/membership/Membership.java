@@ -23,8 +23,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The members of the cluster and the version they agree on. Does not touch the revision of the
- * keys. Changed by the apply thread, read by any thread.
+ * The members of the cluster, the IDs of removed members, and the cluster version. Membership
+ * commands never change the store revision. The apply thread writes, and any thread reads.
  */
 public final class Membership {
     private static final byte[] REMOVED = MetaStore.key("removed");
@@ -104,7 +104,7 @@ public final class Membership {
 
     public void apply(Command.MemberAdd add, int maxLearners, WriteBatch batch) {
         Member member = add.member();
-        // An id that was removed never comes back (RC-10).
+        // The ID of a removed member cannot be reused.
         if (removed.contains(member.id())) throw EtcdError.MEMBER_NOT_FOUND.exception();
         if (members.containsKey(member.id())) throw EtcdError.MEMBER_EXISTS.exception();
         requireUniquePeerUrls(member.id(), member.peerUrls());
@@ -120,8 +120,8 @@ public final class Membership {
         TreeMap<Long, Member> remaining = newMemberMap();
         remaining.putAll(members);
         remaining.remove(member.id());
-        // Raft cannot go on without a voter; a check before the proposal may have seen an older
-        // membership than this one.
+        // Raft needs at least one voter. The check before the proposal may have seen an older
+        // membership.
         if (!member.learner() && remaining.values().stream().allMatch(Member::learner)) {
             throw EtcdError.NOT_ENOUGH_STARTED.exception();
         }

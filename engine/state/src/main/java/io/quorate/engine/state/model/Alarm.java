@@ -1,22 +1,25 @@
 package io.quorate.engine.state.model;
 
 /**
- * A member's alarm (MA-04). An alarm of any member holds for the whole cluster.
+ * An alarm raised by a member. An alarm of any member affects the whole cluster.
  *
- * @param memberId unsigned; 0 when the guilty member is not known
- * @param type {@link #NOSPACE}, {@link #CORRUPT}, or a number that a newer release may know
+ * @param memberId the unsigned member ID, or 0 if the affected member is unknown
+ * @param type {@link #NOSPACE}, {@link #CORRUPT}, or a number that a newer release may define
  */
 public record Alarm(long memberId, int type) {
-    /** As a question, all types; as an alarm, none. */
+    /** No alarm. In a query, it matches all types. */
     public static final int NONE = 0;
 
-    /** The state is larger than the quota: nothing that adds to it is applied (SE-48). */
+    /** The storage quota is exceeded. Commands that add data are rejected. */
     public static final int NOSPACE = 1;
 
-    /** Members differ: nothing is applied any more but alarms (SE-50). */
+    /**
+     * The members' data has diverged. Commands that modify keys, and lease grants and revocations,
+     * are rejected.
+     */
     public static final int CORRUPT = 2;
 
-    /** The type as etcd prints it: its name, or its number when it has none. */
+    /** Returns the type as etcd prints it: its name, or its number if it is unknown. */
     public String typeName() {
         return switch (type) {
             case NONE -> "NONE";
@@ -26,7 +29,7 @@ public record Alarm(long memberId, int type) {
         };
     }
 
-    /** The text that a member's status has for it (MA-08). */
+    /** Returns the alarm as it appears in the {@code errors} field of a status response. */
     public String statusText() {
         return "memberID:" + Long.toUnsignedString(memberId) + " alarm:" + typeName();
     }

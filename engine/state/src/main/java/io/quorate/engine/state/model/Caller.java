@@ -1,19 +1,20 @@
 package io.quorate.engine.state.model;
 
 /**
- * On whose behalf something is done.
+ * The authenticated identity on whose behalf a request runs; the equivalent of etcd's {@code
+ * AuthInfo}.
  *
- * @param user empty for nobody in particular
- * @param authRevision revision of the users and roles at which the user was recognised; when they
- *     have changed since, the caller must show its credentials again (SE-99); 0 for nobody
+ * @param user the user name, or empty for an anonymous caller
+ * @param authRevision the auth revision at which the user was authenticated, or 0 for an anonymous
+ *     caller. If the auth revision has changed since, the caller must authenticate again
  */
 public record Caller(String user, long authRevision) {
-    /** A caller without credentials. While auth is off all callers may be like this (SE-107). */
+    /** A caller without credentials. This suffices for every request while auth is disabled. */
     public static final Caller ANONYMOUS = new Caller("", 0);
 
     /**
-     * A caller of the v2 API that the proposing member has let in. Neither rights nor alarms are
-     * looked at when its change of the tree is applied, as in etcd 3.5. It has no other right.
+     * A v2 API caller that the proposing member has already authorized. As in etcd 3.5, neither
+     * permissions nor alarms are checked when its v2 write is applied. It has no other permissions.
      */
     public static final Caller PREAUTHORIZED = new Caller("", -1);
 }

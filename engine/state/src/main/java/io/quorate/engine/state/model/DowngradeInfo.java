@@ -1,10 +1,10 @@
 package io.quorate.engine.state.model;
 
 /**
- * Whether the cluster is on its way to an older release (MA-20).
+ * The state of a cluster downgrade.
  *
- * @param enabled whether a downgrade runs
- * @param targetVersion such as {@code 3.6.0}; empty when none runs
+ * @param enabled whether a downgrade is in progress
+ * @param targetVersion such as {@code 3.6.0}; empty if no downgrade is in progress
  */
 public record DowngradeInfo(boolean enabled, String targetVersion) {
     public static final DowngradeInfo NONE = new DowngradeInfo(false, "");

@@ -1,6 +1,9 @@
 package io.quorate.engine.state.model;
 
-/** The errors that clients know by text (ER-01..ER-66), with the gRPC code that carries each. */
+/**
+ * The errors of etcd's v3 API, each with its gRPC status code. Clients recognize them by their
+ * exact message.
+ */
 public enum EtcdError {
     KEY_NOT_PROVIDED(3, "etcdserver: key is not provided"),
     KEY_NOT_FOUND(3, "etcdserver: key not found"),
@@ -45,7 +48,7 @@ public enum EtcdError {
     LEARNER_NOT_READY(
             9, "etcdserver: can only promote a learner member which is in sync with leader"),
     TOO_MANY_LEARNERS(9, "etcdserver: too many learner members in cluster"),
-    /** Etcd declares another code, but this one is on the wire (ER-18). */
+    /** etcd declares another status code for this error, but sends this one. */
     NOT_ENOUGH_STARTED(2, "etcdserver: re-configuration failed due to not enough started members"),
     NOT_SUPPORTED_FOR_LEARNER(9, "etcdserver: rpc not supported for learner"),
     BAD_MEMBER_URLS(3, "etcdserver: given member URLs are invalid"),
@@ -68,11 +71,17 @@ public enum EtcdError {
     INVALID_AUTH_TOKEN(16, "etcdserver: invalid auth token"),
     INVALID_AUTH_MANAGEMENT(3, "etcdserver: invalid auth management"),
     AUTH_OLD_REVISION(3, "etcdserver: revision of auth store is old"),
-    /** Etcd has no code for it (ER-66). */
+    /** etcd maps this error to no status code, so it is sent as UNKNOWN. */
     NO_PASSWORD_USER(2, "auth: authentication failed, password was given for no password user"),
-    /** As {@link #NO_PASSWORD_USER}: of a member that has the public key of its tokens alone. */
+    /**
+     * The member has only the public key for its tokens. Sent as UNKNOWN, like {@link
+     * #NO_PASSWORD_USER}.
+     */
     VERIFY_ONLY(2, "auth: token signing attempted with verify-only key"),
-    /** As {@link #NO_PASSWORD_USER}: what the hash would not look at is refused. */
+    /**
+     * The password is longer than bcrypt's input limit. Sent as UNKNOWN, like {@link
+     * #NO_PASSWORD_USER}.
+     */
     PASSWORD_TOO_LONG(2, "bcrypt: password length exceeds 72 bytes"),
     STREAM_SORT(12, "RangeStream does not support custom sort orders"),
     STREAM_FILTERS(12, "RangeStream does not support revision filters"),
@@ -97,16 +106,17 @@ public enum EtcdError {
         this.message = message;
     }
 
-    /** The canonical gRPC status code on the wire. */
+    /** Returns the numeric gRPC status code. */
     public int grpcCode() {
         return grpcCode;
     }
 
-    /** The text, matched literally by clients. */
+    /** Returns the error message, which clients match literally. */
     public String message() {
         return message;
     }
 
+    /** Returns a new exception for this error. */
     public EtcdException exception() {
         return new EtcdException(this);
     }

@@ -1,8 +1,8 @@
 package io.quorate.engine.state.model;
 
 /**
- * A request that is answered with an error of the API. Carries no stack: it is an answer, not a
- * fault.
+ * Signals that a request failed with an {@link EtcdError}. It has no stack trace, because it
+ * represents a regular response and not a fault.
  */
 public final class EtcdException extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -1,18 +1,21 @@
 package io.quorate.engine.state.model;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The keys from one on and before another. The arrays are not to be changed.
+ * A half-open interval of keys. The arrays must not be modified.
  *
- * @param to the first key behind the span; null where it has no end
+ * @param from the inclusive lower bound
+ * @param to the exclusive upper bound, or null if there is none
  */
-public record KeySpan(byte[] from, byte[] to) {
-    /** Every key. */
+public record KeySpan(byte[] from, byte @Nullable [] to) {
+    /** The span of all keys. */
     public static final KeySpan ALL = new KeySpan(new byte[0], null);
 
-    /** The keys that begin with some bytes. */
+    /** Returns the span of all keys with the given prefix. */
     public static KeySpan prefix(byte[] prefix) {
         int length = prefix.length;
         while (length > 0 && prefix[length - 1] == (byte) 0xff) length--;
@@ -22,22 +25,22 @@ public record KeySpan(byte[] from, byte[] to) {
         return new KeySpan(prefix, end);
     }
 
-    /** One key alone. */
+    /** Returns the span that contains only the given key. */
     public static KeySpan single(byte[] key) {
         return new KeySpan(key, Arrays.copyOf(key, key.length + 1));
     }
 
-    /** Whether a key is one of them. */
+    /** Returns whether this span contains a key. */
     public boolean contains(byte[] key) {
         return Arrays.compareUnsigned(from, key) <= 0 && endsAfter(key);
     }
 
-    /** Whether all keys of another span are among them. */
+    /** Returns whether this span contains all keys of another span. */
     public boolean contains(KeySpan other) {
         return contains(other.from) && (to == null || !other.endsAfter(to));
     }
 
-    /** The keys that are in both; empty where there can be none. */
+    /** Returns the intersection with another span, or empty if they are disjoint. */
     public Optional<KeySpan> intersect(KeySpan other) {
         byte[] first = Arrays.compareUnsigned(from, other.from) < 0 ? other.from : from;
         byte[] end = to != null && other.endsAfter(to) ? to : other.to;

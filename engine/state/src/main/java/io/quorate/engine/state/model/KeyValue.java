@@ -1,14 +1,14 @@
 package io.quorate.engine.state.model;
 
 /**
- * A key at one revision (etcd's mvccpb.KeyValue).
+ * A key and its value at one revision; the equivalent of etcd's {@code mvccpb.KeyValue}.
  *
  * @param key never empty
- * @param createRevision revision that made this generation of the key (SE-02)
- * @param modRevision revision of the last put (SE-03)
- * @param version puts in this generation, from 1 (SE-04)
+ * @param createRevision the revision at which the key was last created
+ * @param modRevision the revision of the last put
+ * @param version the number of puts since the key was created, starting at 1
  * @param value may be empty
- * @param lease lease attached, 0 for none
+ * @param lease the ID of the attached lease, or 0 if there is none
  */
 public record KeyValue(
         byte[] key,

@@ -3,13 +3,13 @@ package io.quorate.engine.state.model;
 import java.util.List;
 
 /**
- * A member of the cluster as everybody knows it.
+ * A member of the cluster.
  *
- * @param id unsigned
+ * @param id the unsigned member ID
  * @param name empty until the member has started
- * @param peerUrls where its peers reach it
- * @param clientUrls where clients reach it; empty until it has started
- * @param learner whether it has no vote
+ * @param peerUrls the URLs at which other members reach it
+ * @param clientUrls the URLs at which clients reach it; empty until the member has started
+ * @param learner whether it is a non-voting member
  */
 public record Member(
         long id, String name, List<String> peerUrls, List<String> clientUrls, boolean learner) {

@@ -3,11 +3,12 @@ package io.quorate.engine.state.model;
 import java.util.Arrays;
 
 /**
- * A right over keys (SE-95, SE-96).
+ * A permission on a key or a range of keys; the equivalent of etcd's {@code authpb.Permission}.
  *
- * @param type {@link #READ}, {@link #WRITE} or {@link #READWRITE}; any other number is kept, and
- *     allows nothing
- * @param rangeEnd as in {@link RangeQuery}
+ * @param type {@link #READ}, {@link #WRITE} or {@link #READWRITE}; any other number is stored but
+ *     grants nothing
+ * @param key the first key
+ * @param rangeEnd interpreted as in {@link RangeQuery}
  */
 public record Permission(int type, byte[] key, byte[] rangeEnd) {
     public static final int READ = 0;
@@ -27,8 +28,8 @@ public record Permission(int type, byte[] key, byte[] rangeEnd) {
     }
 
     /**
-     * Whether the range is one that may be granted: a key, a prefix, or a range that is not empty
-     * (AU-17).
+     * Returns whether the range can be granted: it must be a single key, an unbounded range, or a
+     * non-empty range.
      */
     public boolean hasValidRange() {
         if (key.length == 0) return false;

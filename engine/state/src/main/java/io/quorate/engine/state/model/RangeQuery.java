@@ -1,17 +1,17 @@
 package io.quorate.engine.state.model;
 
 /**
- * A read (KV-01..KV-19).
+ * A read of a key or a range of keys; the equivalent of etcd's {@code RangeRequest}.
  *
- * @param key first key, never empty
- * @param rangeEnd empty for the one key; one zero byte for all keys from {@code key} on; else the
- *     first key after the range
- * @param limit most keys to return, 0 or less for all
- * @param revision revision to read at, 0 or less for the current one
- * @param keysOnly leave values out
- * @param countOnly leave keys and values out
- * @param minModRevision drop keys modified before this revision, 0 for no bound; the other three
- *     alike
+ * @param key the first key; never empty
+ * @param rangeEnd empty for a single key, one zero byte for all keys from {@code key} onward, and
+ *     otherwise the exclusive upper bound
+ * @param limit the maximum number of keys to return; 0 or less for no limit
+ * @param revision the revision to read at; 0 or less for the current revision
+ * @param keysOnly whether to omit the values
+ * @param countOnly whether to return only the count
+ * @param minModRevision excludes keys with a lower mod revision; 0 for no bound. The other three
+ *     revision filters work in the same way
  */
 public record RangeQuery(
         byte[] key,
@@ -28,20 +28,20 @@ public record RangeQuery(
         long maxCreateRevision) {
     private static final byte[] NO_RANGE_END = new byte[0];
 
-    /** The current version of one key. */
+    /** Returns a query for the current version of one key. */
     public static RangeQuery single(byte[] key) {
         return range(key, NO_RANGE_END);
     }
 
-    /** The current versions of a range, in the order of keys. */
+    /** Returns a query for the current versions of a range, in key order. */
     public static RangeQuery range(byte[] key, byte[] rangeEnd) {
         return new RangeQuery(
                 key, rangeEnd, 0, 0, Order.NONE, SortTarget.KEY, false, false, 0, 0, 0, 0);
     }
 
     /**
-     * Whether keys come as the index holds them. As in etcd, no order with another target than KEY
-     * counts as such for {@code limit}: the first keys are cut out and then sorted.
+     * Returns whether the keys can be fetched in index order. As in etcd, this includes the order
+     * NONE with a sort target other than KEY, for which the limit is applied before sorting.
      */
     public boolean hasDefaultOrder() {
         return order == Order.NONE || (sortTarget == SortTarget.KEY && order == Order.ASCEND);
@@ -54,7 +54,7 @@ public record RangeQuery(
                 || maxCreateRevision != 0;
     }
 
-    /** The order is the wire number. */
+    /** The sort order. The ordinals are the protobuf enum numbers. */
     public enum Order {
         NONE,
         ASCEND,
@@ -63,9 +63,9 @@ public record RangeQuery(
         private static final Order[] ALL = values();
 
         /**
-         * The order with this wire number.
+         * Returns the order with a protobuf enum number.
          *
-         * @throws EtcdException for an unknown one (KV-03)
+         * @throws EtcdException if the number is unknown
          */
         public static Order of(int number) {
             if (number < 0 || number >= ALL.length) throw EtcdError.INVALID_SORT_OPTION.exception();
@@ -73,7 +73,7 @@ public record RangeQuery(
         }
     }
 
-    /** The order is the wire number. */
+    /** The field to sort by. The ordinals are the protobuf enum numbers. */
     public enum SortTarget {
         KEY,
         VERSION,
@@ -84,9 +84,9 @@ public record RangeQuery(
         private static final SortTarget[] ALL = values();
 
         /**
-         * The target with this wire number.
+         * Returns the target with a protobuf enum number.
          *
-         * @throws EtcdException for an unknown one (KV-03)
+         * @throws EtcdException if the number is unknown
          */
         public static SortTarget of(int number) {
             if (number < 0 || number >= ALL.length) throw EtcdError.INVALID_SORT_OPTION.exception();

@@ -3,11 +3,11 @@ package io.quorate.engine.state.model;
 import java.util.List;
 
 /**
- * The answer of a read.
+ * The result of a {@link RangeQuery}.
  *
- * @param revision the store's revision when it was read (KV-20)
- * @param kvs what was found
- * @param more whether {@code limit} cut the answer (KV-10)
- * @param count keys in the range before limit and filters (KV-11)
+ * @param revision the store revision at the time of the read
+ * @param kvs the matching key-values
+ * @param more whether the limit truncated the result
+ * @param count the number of keys in the range, ignoring the limit and the revision filters
  */
 public record RangeResult(long revision, List<KeyValue> kvs, boolean more, long count) {}

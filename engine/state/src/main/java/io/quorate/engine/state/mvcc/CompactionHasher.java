@@ -5,13 +5,15 @@ import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * The hash that etcd 3.7 remembers of a compaction (SE-67): over all rows up to its revision, those
- * that it removes among them, leaving out what the compaction before made unreadable. Used by the
- * apply thread, which shows it the rows in order of revision.
+ * Computes the hash that etcd 3.7 caches for a compaction. It covers all records up to the compact
+ * revision, including those being deleted, but not those that the previous compaction made
+ * unreadable. The apply thread passes in the records in revision order.
  */
 final class CompactionHasher {
     private final KeyIndex index;
@@ -19,12 +21,12 @@ final class CompactionHasher {
     private final long revision;
     private final CRC32C crc = new CRC32C();
 
-    /** Whether something is left to read at the revision; null before it is needed. */
-    private Boolean anyKept;
+    /** Whether the compaction keeps any record; computed lazily. */
+    private @Nullable Boolean anyKept;
 
     /**
-     * @param previous compact revision before, -1 for none
-     * @param revision that is compacted to
+     * @param previous the previous compact revision, or -1 if there is none
+     * @param revision the new compact revision
      */
     CompactionHasher(KeyIndex index, long previous, long revision) {
         this.index = index;
@@ -34,7 +36,9 @@ final class CompactionHasher {
     }
 
     /**
-     * @param newest whether no later version of the key, up to the revision, exists
+     * Adds a record.
+     *
+     * @param newest whether it is the key's newest version at the compact revision
      */
     void add(byte[] revisionKey, byte[] record, boolean newest) {
         if (!isHashed(revisionKey, newest)) return;
@@ -42,7 +46,7 @@ final class CompactionHasher {
         crc.update(record);
     }
 
-    /** After the last row. */
+    /** Returns the hash, after the last record has been added. */
     KvHash hash(long current) {
         return new KvHash((int) crc.getValue(), previous, revision, current);
     }
@@ -57,7 +61,7 @@ final class CompactionHasher {
 
     private boolean anyKept() {
         if (anyKept == null) {
-            // The walk ends early, at the first one that is kept.
+            // The scan stops at the first key that keeps a version.
             anyKept =
                     !KeyIndex.ascend(index.root(), new byte[0], null, newest -> !keepsAny(newest));
         }

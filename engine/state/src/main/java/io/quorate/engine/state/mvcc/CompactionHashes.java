@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The hashes of the last compactions since the process started (SE-67). Filled by the apply thread,
- * read by any thread.
+ * The hashes of the most recent compactions since the process started. The apply thread writes, and
+ * any thread reads.
  */
 public final class CompactionHashes {
     private static final int MAX_HASHES = 10;
 
     private volatile List<KvHash> hashes = List.of();
 
-    /** Oldest first. */
+    /** Returns the hashes, oldest first. */
     public List<KvHash> list() {
         return hashes;
     }

@@ -3,11 +3,13 @@ package io.quorate.engine.state.mvcc;
 import java.util.Optional;
 
 /**
- * A compaction whose rows are all removed.
+ * The outcome of a finished physical compaction.
  *
- * @param revision that it compacted to
- * @param deletedRecords removed since the compaction, or the process, started
- * @param hash of all rows up to the revision as they were before, under the compact revision
- *     before; empty when an earlier compaction had left rows, so that members may differ in it
+ * @param revision the compact revision
+ * @param deletedRecords the number of records deleted since the compaction started, or since the
+ *     process started if it was resumed
+ * @param hash the hash of all records up to the revision before this compaction, under the previous
+ *     compact revision. Empty if an earlier compaction was unfinished, because members could then
+ *     disagree
  */
 public record CompactionReport(long revision, long deletedRecords, Optional<KvHash> hash) {}

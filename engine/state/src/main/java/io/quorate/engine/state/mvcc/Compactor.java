@@ -12,6 +12,8 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,26 +21,27 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The physical part of compactions (SE-10..SE-12): walks the rows up to the revision in their
- * order, in bounded steps, hashes them and removes those that nobody can read any more. Compacted
- * to revision C, a key keeps its newest version at or before C and all later ones; a tombstone
- * before C goes too, one exactly at C stays until the next compaction, so that a watch from C still
- * sees it.
+ * Performs physical compaction: scans the records up to the compact revision in bounded steps,
+ * hashes them, and deletes those that are no longer readable.
  *
- * <p>In order of revision, because neighbours in the store are then asked for together; a walk over
- * the keys would remove rows from everywhere, and each of them costs a read of its own.
+ * <p>After compaction to revision C, each key keeps its newest version at or before C and all later
+ * versions. A tombstone before C is deleted too. A tombstone exactly at C stays until the next
+ * compaction, so that a watch starting at C still sees it.
  *
- * <p>The removal goes through the batch of the next commit. The mark {@code scheduledCompactRev} is
- * in the batch of the command, {@code finishedCompactRev} in that of the last step: after a crash
- * in between, the walk starts again and finds what is left. A compaction that arrives while another
- * runs waits for it; of several that wait only the last is done.
+ * <p>The scan is in revision order, which is the storage order. A scan in key order would need a
+ * random read for each deleted record.
  *
- * <p>The apply thread calls all but {@link #whenCompacted(long)}.
+ * <p>Deletions are added to the batch of the next commit. {@code scheduledCompactRev} is committed
+ * with the command, and {@code finishedCompactRev} with the last step; after a crash in between,
+ * the scan restarts. A compaction that is requested while another is running waits for it, and of
+ * several waiting ones only the last runs.
+ *
+ * <p>Confined to the apply thread, except for {@link #whenCompacted(long)}.
  */
 public final class Compactor {
     private static final byte[] START = RevisionKey.of(0, 0, false);
 
-    /** Bytes of rows after which a step ends, however few they are. */
+    /** A step ends after this many bytes of records, regardless of their number. */
     private static final int MAX_STEP_BYTES = 1 << 20;
 
     private static final String SCHEDULED = "scheduledCompactRev";
@@ -51,31 +54,33 @@ public final class Compactor {
 
     private long scheduled;
 
-    /** Target of the walk, or that of the last one. */
+    /** The target revision of the running or most recent scan. */
     private long target;
 
     private boolean running;
     private byte[] nextKey = START;
     private long finished;
 
-    /** Rows removed by the walk so far. */
+    /** Number of records that the running scan has deleted. */
     private long removed;
 
-    /** Hashes what the running compaction keeps; null when there is to be no hash. */
-    private CompactionHasher hasher;
+    /** Hashes the records of the running compaction; null if it produces no hash. */
+    private @Nullable CompactionHasher hasher;
 
     /** Whether all rows up to the scheduled revision are in the store. */
     private boolean scheduleCommitted;
 
     private final KeyValueCodec codec = new KeyValueCodec();
 
-    /** Guarded by {@code waiting}. */
+    /** The last compaction whose final commit has completed. Guarded by {@link #waiters}. */
     private long durable;
 
-    /** Guarded by {@code waiting}. */
+    /** Guarded by {@link #waiters}. */
     private boolean closed;
 
-    /** Goes on with the compaction that the marks say is not finished. */
+    /**
+     * Creates a compactor, and resumes an unfinished compaction if the meta keyspace records one.
+     */
     public Compactor(KeyIndex index, MetaStore meta) {
         this.index = index;
         this.meta = meta;
@@ -86,19 +91,23 @@ public final class Compactor {
         if (scheduled > finished) start();
     }
 
-    /** The revision that was compacted to last, done or not; -1 for none. */
+    /**
+     * Returns the latest compact revision, whether or not its compaction has finished, or -1 if
+     * there is none.
+     */
     public static long lastCompactRevision(MetaStore meta) {
         return Math.max(meta.revision(SCHEDULED), meta.revision(FINISHED));
     }
 
     /**
-     * A command compacted to this revision.
+     * Schedules the physical compaction for a Compact command.
      *
-     * @param previous compact revision before it, -1 for none
+     * @param previous the previous compact revision, or -1 if there is none
      */
     public void schedule(long revision, long previous, WriteBatch batch) {
-        // Where an earlier one is unfinished, its rows would count on some members only. Revision 0
-        // has no rows, and as a question it means another one.
+        // If an earlier compaction is unfinished, its remaining records differ between members, and
+        // so would the hash. Revision 0 has no records, and in a hash request it means the current
+        // revision.
         boolean hashed = !running && scheduled == finished && revision > 0;
         scheduled = revision;
         scheduleCommitted = false;
@@ -108,7 +117,7 @@ public final class Compactor {
         if (hashed) hasher = new CompactionHasher(index, previous, revision);
     }
 
-    /** The batch of the command has gone to the store. */
+    /** Signals that the batch with the Compact command has been committed to the store. */
     public void committed() {
         scheduleCommitted = true;
     }
@@ -121,23 +130,23 @@ public final class Compactor {
         return running;
     }
 
-    /** Whether a later compaction waits for the end of the running one. */
+    /** Returns whether a later compaction is waiting for the running one. */
     public boolean isBehind() {
         return running && scheduled > target;
     }
 
-    /** Last revision whose removal is wholly in the batches handed out so far. */
+    /** Returns the last compact revision whose deletions have all been added to batches. */
     public long finished() {
         return finished;
     }
 
     /**
-     * Looks at up to so many rows, or about a MiB of them. Does nothing between the command and the
-     * commit of its batch.
+     * Processes up to {@code maxRecords} records, or about 1 MiB. Does nothing until the batch with
+     * the Compact command has been committed.
      *
-     * @param maxRecords 1 or more
-     * @param revision newest at this time
-     * @return the report when this was the last step
+     * @param maxRecords at least 1
+     * @param revision the current store revision
+     * @return the report, if this was the last step
      */
     public Optional<CompactionReport> step(
             int maxRecords, StateStore store, long revision, WriteBatch batch) {
@@ -185,7 +194,10 @@ public final class Compactor {
         removed++;
     }
 
-    /** The future of a compaction that was applied. */
+    /**
+     * Returns a future that completes when the compaction to {@code revision} has been committed.
+     * Thread-safe.
+     */
     public CompletableFuture<Void> whenCompacted(long revision) {
         synchronized (waiters) {
             if (revision <= durable) return CompletableFuture.completedFuture(null);
@@ -194,7 +206,7 @@ public final class Compactor {
         }
     }
 
-    /** The commit that holds the removal up to this revision is complete. */
+    /** Signals that the commit with the last deletions up to {@code revision} has completed. */
     public void committed(long revision) {
         List<CompletableFuture<Void>> completed;
         synchronized (waiters) {

@@ -9,21 +9,24 @@ import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 
 /**
- * Builds the key index from the rows of a store, which come in order of revision. Rows that a
- * compaction was about to remove are indexed too; the compaction goes on and finds them.
+ * Rebuilds the key index from the stored records, which are in revision order. Records that an
+ * unfinished compaction has yet to delete are indexed too, and the compaction removes them when it
+ * resumes.
  *
- * <p>Of a row only the fields beside the value are read. The index is made at once, from all rows
- * in order of their keys: to put one after another into a tree that grows touches nodes all over
- * the heap, which costs the processor's caches and the collector several times as much.
+ * <p>Values are not read. The entries are sorted by key and bulk-loaded, because inserting them one
+ * by one touches nodes all over the heap, which costs several times as much in cache misses and
+ * garbage collection.
  */
 public final class IndexLoader {
-    /** What a row begins with: the fields before its value, with a key of a hundred bytes. */
+    /** Covers the fields that precede the value, for a key of about 100 bytes. */
     private static final int PREFIX_BYTES = 128;
 
-    /** What a row ends with: its lease. */
+    /** Covers the lease field, which follows the value. */
     private static final int SUFFIX_BYTES = 16;
 
     private final KeyValueCodec codec = new KeyValueCodec();
@@ -31,9 +34,9 @@ public final class IndexLoader {
     private final byte[] suffix = new byte[SUFFIX_BYTES];
 
     /**
-     * Each version for itself at first; then, for each key, the newest with the older behind it.
+     * First one entry per version; after {@link #chainVersions}, the newest version of each key.
      */
-    private IndexEntry[] entries = new IndexEntry[64];
+    private IndexEntry @Nullable [] entries = new IndexEntry[64];
 
     private int count;
     private final long lastRevision;
@@ -58,7 +61,7 @@ public final class IndexLoader {
         return index;
     }
 
-    /** The largest main revision of any row, 1 without rows (SE-01). */
+    /** Returns the highest main revision of any record, or 1 if there are none. */
     public long lastRevision() {
         return lastRevision;
     }
@@ -92,7 +95,7 @@ public final class IndexLoader {
         int keys = 0;
         for (int i = 0; i < count; i++) {
             IndexEntry entry = entries[i];
-            entries[i] = null; // what is chained has another entry, and the heap is at its fullest
+            entries[i] = null; // release the unlinked entry early, because heap usage peaks here
             IndexEntry older = keys == 0 ? null : entries[keys - 1];
             if (older == null || !Arrays.equals(older.key, entry.key)) entries[keys++] = entry;
             else entries[keys - 1] = entry.withOlder(older);

@@ -4,12 +4,12 @@ import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.spi.storage.LogPosition;
 
 /**
- * All that a read needs to be consistent, swapped as one reference after each command (KV-23).
+ * The state that a consistent read needs. It is replaced atomically after each command.
  *
- * @param root the key index, frozen
- * @param revision current revision
- * @param compactRevision reads below it are refused; -1 before the first compaction
- * @param applied position of the last command in it
+ * @param root the frozen root of the key index
+ * @param revision the current revision
+ * @param compactRevision reads below this revision are rejected; -1 before the first compaction
+ * @param applied the log position of the last applied command
  */
 public record IndexSnapshot(
         KeyIndex.Node root, long revision, long compactRevision, LogPosition applied) {}

@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The index of the keys at one revision, for questions that etcd's API does not have. It is valid
- * inside of {@link StateMachine#scan}, in that thread. It checks no rights.
+ * Direct access to the key index at one revision, for queries that etcd's API does not offer. An
+ * instance is valid only within {@link StateMachine#scan}, on the calling thread. It performs no
+ * permission checks.
  */
 public final class KeyScan {
     private final IndexSnapshot snapshot;
@@ -22,42 +23,42 @@ public final class KeyScan {
         this.records = records;
     }
 
-    /** The last compacted revision; -1 before the first compaction. */
+    /** Returns the compact revision, or -1 before the first compaction. */
     public long compactRevision() {
         return snapshot.compactRevision();
     }
 
-    /** The number of live keys in a span, in O(log n). */
+    /** Returns the number of live keys in a span, in O(log n). */
     public int count(KeySpan span) {
         return KeyIndex.count(snapshot.root(), span.from(), span.to());
     }
 
     /**
-     * A live key by its place in a span, in O(log n).
+     * Returns a live key by its position in a span, in O(log n).
      *
-     * @param rank from 0 on, below the {@link #count}
+     * @param rank zero-based, and less than {@link #count}
      */
     public Version at(KeySpan span, int rank) {
         int before = KeyIndex.count(snapshot.root(), null, span.from());
         return new Version(KeyIndex.select(snapshot.root(), before + rank));
     }
 
-    /** The newest version of a key, which may be its deletion. */
+    /** Returns the newest version of a key, which may be a deletion. */
     public Optional<Version> newest(byte[] key) {
         return Optional.ofNullable(KeyIndex.get(snapshot.root(), key)).map(Version::new);
     }
 
     /**
-     * Visits the newest versions in the order of their keys, deletions too.
+     * Visits the newest version of each key in a span in ascending key order, including deletions.
      *
-     * @return false when the visitor has stopped it, by answering false
+     * @return false if the visitor stopped the scan by returning false
      */
     public boolean ascend(KeySpan span, Predicate<Version> visitor) {
         return KeyIndex.ascend(
                 snapshot.root(), span.from(), span.to(), entry -> visitor.test(new Version(entry)));
     }
 
-    /** A put or a deletion of a key. All but its value is known without the store. */
+    /** A put or a deletion of a key. Only {@link #value()} may access the store. */
     public final class Version {
         private final IndexEntry entry;
 
@@ -65,22 +66,22 @@ public final class KeyScan {
             this.entry = entry;
         }
 
-        /** The array is not to be changed. */
+        /** Returns the key. The array must not be modified. */
         public byte[] key() {
             return entry.key;
         }
 
-        /** The revision of this change. */
+        /** Returns the revision of this change. */
         public long revision() {
             return entry.mainRevision;
         }
 
-        /** The revision that created the key; 0 for a deletion. */
+        /** Returns the revision that created the key, or 0 for a deletion. */
         public long createRevision() {
             return entry.createRevision();
         }
 
-        /** The lease that is attached; 0 for none. */
+        /** Returns the ID of the attached lease, or 0 if there is none. */
         public long lease() {
             return entry.lease();
         }
@@ -89,13 +90,13 @@ public final class KeyScan {
             return entry.tombstone();
         }
 
-        /** The value of a put. It may have to be read from the disk. */
+        /** Returns the value of a put. May read from disk. */
         public byte[] value() {
             long readRevision = Math.max(entry.mainRevision, snapshot.compactRevision());
             return KeyValueCodec.decode(entry, records.read(entry, readRevision)).value();
         }
 
-        /** The version before it, unless that is compacted. */
+        /** Returns the previous version, or empty if there is none or it has been compacted. */
         public Optional<Version> older() {
             if (entry.mainRevision <= snapshot.compactRevision()) return Optional.empty();
             return Optional.ofNullable(entry.older()).map(Version::new);

@@ -1,16 +1,16 @@
 package io.quorate.engine.state.mvcc;
 
 /**
- * A checksum of the keys up to a revision. Two members that give the same two revisions must give
- * the same hash (SE-14).
+ * A hash of the key-value history up to a revision, as returned by etcd's HashKV RPC. Members that
+ * report the same compact revision and hash revision must report the same hash.
  *
- * @param hash CRC-32C, unsigned in 32 bits
- * @param compactRevision compact revision that it was computed under, -1 for none
- * @param hashRevision revision that it covers
- * @param revision the store's revision when it was computed
+ * @param hash an unsigned CRC-32C
+ * @param compactRevision the compact revision under which it was computed, or -1 if there was none
+ * @param hashRevision the last revision that it covers
+ * @param revision the store revision when it was computed
  */
 public record KvHash(int hash, long compactRevision, long hashRevision, long revision) {
-    /** The same, told at a later revision of the store. */
+    /** Returns a copy with a later store revision. */
     public KvHash withRevision(long current) {
         return new KvHash(hash, compactRevision, hashRevision, current);
     }

@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The hash that etcd 3.7 computes: CRC-32C over the name of the keyspace, then key and value of
- * each row in order of revision, leaving out
+ * Computes the HashKV result as etcd 3.7 does: a CRC-32C of the keyspace name, followed by the key
+ * and value of each record in revision order. The following records are excluded:
  *
  * <ul>
- *   <li>rows after the hashed revision,
- *   <li>rows that the last compaction removes or has removed, and a tombstone exactly at the
- *       compact revision, which older releases remove,
- *   <li>rows at or before the compact revision that are not the version a reader at the hashed
- *       revision sees; unless no key exists at that revision, then they count.
+ *   <li>Records after the hash revision.
+ *   <li>Records that the last compaction deletes or has deleted, and a tombstone exactly at the
+ *       compact revision, which older releases delete.
+ *   <li>Records at or before the compact revision that are not visible at the hash revision, unless
+ *       no key exists at that revision.
  * </ul>
  *
- * <p>What is counted comes from the index, so a compaction half done gives the same hash as one
- * that is done.
+ * <p>The records are selected from the index, so the hash does not depend on the progress of
+ * physical compaction.
  */
 public final class KvHasher {
     private final IndexSnapshot snapshot;
@@ -37,7 +37,7 @@ public final class KvHasher {
     private final List<IndexEntry> included = new ArrayList<>();
 
     /**
-     * @param revision not compacted, not in the future
+     * @param revision neither compacted nor in the future
      */
     public KvHasher(IndexSnapshot snapshot, RecordReader records, long revision) {
         this.snapshot = snapshot;
@@ -45,7 +45,7 @@ public final class KvHasher {
         this.revision = revision;
     }
 
-    /** No row has a negative revision. */
+    /** Returns the hash of no records, which is the result for a negative revision. */
     public static KvHash emptyHash(long revision, IndexSnapshot snapshot) {
         CRC32C crc = new CRC32C();
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
@@ -77,7 +77,7 @@ public final class KvHasher {
             if (entry.mainRevision > compacted) included.add(entry);
             else {
                 if (!entry.tombstone() && (entry == visible || !anyLive)) included.add(entry);
-                return; // What is older, compaction removes.
+                return; // Compaction deletes all older versions.
             }
         }
     }
@@ -85,9 +85,11 @@ public final class KvHasher {
     private int crc() {
         byte[][] cached = new byte[included.size()][];
         for (int i = 0; i < cached.length; i++) cached[i] = included.get(i).record();
-        // What is not cached now is committed, so a view opened from here on has it.
+        // Records that are not cached now are committed, so a view opened after this point has
+        // them.
         ReadView view = records.view(revision);
-        // A compaction that began after the state was taken may have cut versions that count.
+        // A compaction that started after the snapshot was taken may have unlinked versions that
+        // belong in the hash.
         records.checkNotCompacted(snapshot.compactRevision());
         CRC32C crc = new CRC32C();
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
@@ -101,7 +103,10 @@ public final class KvHasher {
         return (int) crc.getValue();
     }
 
-    /** Rows are asked for in the order in which the cursor walks. */
+    /**
+     * Advances the cursor to a key and returns its value. Keys must be requested in ascending
+     * order.
+     */
     private static byte[] seek(Cursor cursor, byte[] key) {
         while (cursor.next()) if (Arrays.equals(cursor.key(), key)) return cursor.value();
         throw RecordReader.missing(key);

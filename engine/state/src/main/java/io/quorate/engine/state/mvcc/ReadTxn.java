@@ -16,7 +16,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
-/** Reads of one consistent state. Used by one thread. */
+/** A read transaction on one consistent snapshot of the key index. Not thread-safe. */
 public final class ReadTxn {
     private static final byte[] EMPTY = new byte[0];
 
@@ -32,13 +32,13 @@ public final class ReadTxn {
         return snapshot.revision();
     }
 
-    /** The version of a key that is current, or null. */
+    /** Returns the current version of a key, or null if the key does not exist. */
     public IndexEntry current(byte[] key) {
         IndexEntry newest = KeyIndex.get(snapshot.root(), key);
         return newest == null || newest.tombstone() ? null : newest;
     }
 
-    /** All current keys of a range, in order. */
+    /** Returns the current versions of all keys in a range, in key order. */
     public List<IndexEntry> current(KeyRange range) {
         return collect(range, snapshot.revision(), Long.MAX_VALUE, false);
     }
@@ -59,9 +59,9 @@ public final class ReadTxn {
     }
 
     /**
-     * As {@link #range}, for callers that read the range piece by piece: the count is that of the
-     * keys found, since counting the rest for each piece at a past revision would walk it each
-     * time.
+     * Like {@link #range}, for callers that read a range in pages. The count covers only the keys
+     * that were fetched, because counting the rest of the range at a past revision would scan it
+     * again for every page.
      */
     public RangeResult page(RangeQuery query) {
         long revision = readRevision(query.revision());
@@ -79,9 +79,9 @@ public final class ReadTxn {
     }
 
     /**
-     * The revision to read at (KV-17..KV-19).
+     * Resolves the requested revision, where 0 or less means the current one.
      *
-     * @throws EtcdException for a compacted or future revision
+     * @throws EtcdException if the revision is compacted or in the future
      */
     public long readRevision(long requested) {
         if (requested > snapshot.revision()) throw EtcdError.FUTURE_REVISION.exception();
@@ -91,8 +91,8 @@ public final class ReadTxn {
     }
 
     /**
-     * The check of a range inside a transaction, before anything is done (TX-21). Unlike a plain
-     * range it takes a negative revision literally, as etcd does.
+     * Validates the revision of a range operation before its transaction runs. As in etcd, and
+     * unlike in a standalone range, a negative revision is taken literally.
      */
     void checkTxnRange(RangeQuery query) {
         if (query.revision() == 0) return;
@@ -100,7 +100,7 @@ public final class ReadTxn {
         if (query.revision() < snapshot.compactRevision()) throw EtcdError.COMPACTED.exception();
     }
 
-    /** Keys of a range that exist at the revision. */
+    /** Returns the number of keys in a range that exist at a revision. */
     long count(KeyRange range, long revision) {
         if (revision >= snapshot.revision()) return range.count(snapshot.root());
         long[] count = {0};
@@ -114,7 +114,7 @@ public final class ReadTxn {
         return count[0];
     }
 
-    /** Whether a compare holds now (TX-09..TX-14). */
+    /** Evaluates a compare against the current revision. */
     boolean evaluate(Command.Compare compare) {
         boolean[] all = {true};
         boolean[] any = {false};
@@ -144,7 +144,8 @@ public final class ReadTxn {
 
     private static boolean evaluateOnMissingKey(Command.Compare compare) {
         return switch (compare.target()) {
-            // On the wire a missing value cannot be told from an empty one, so it equals nothing.
+            // Protobuf cannot distinguish a missing value from an empty one, so every value compare
+            // on a missing key fails.
             case VALUE -> false;
             case VERSION, CREATE, MOD, LEASE ->
                     evaluate(compare.relation(), Long.compare(0, compare.number()));
@@ -182,14 +183,20 @@ public final class ReadTxn {
         return entries;
     }
 
-    /** One more than wanted, to know whether there are more; all when they must be looked at. */
+    /**
+     * Returns how many keys to fetch: one more than the limit, to detect truncation, or all keys if
+     * they must be filtered or sorted first.
+     */
     private static long fetchLimit(RangeQuery query) {
         boolean inOrder = query.hasDefaultOrder() || descending(query);
         if (query.limit() <= 0 || query.hasRevisionFilters() || !inOrder) return Long.MAX_VALUE;
         return query.limit() == Long.MAX_VALUE ? query.limit() : query.limit() + 1;
     }
 
-    /** Keys in descending order need no sort: the index is walked from its end. */
+    /**
+     * Returns whether the query asks for descending key order, which needs no sort because the
+     * index can be scanned backward.
+     */
     private static boolean descending(RangeQuery query) {
         return query.sortTarget() == RangeQuery.SortTarget.KEY
                 && query.order() == RangeQuery.Order.DESCEND;
@@ -211,7 +218,7 @@ public final class ReadTxn {
         return (max == 0 || revision <= max) && (min == 0 || revision >= min);
     }
 
-    /** Sorts, cuts to the limit, and reads only the rows that are left. */
+    /** Sorts the entries and applies the limit, and then loads only the remaining records. */
     private List<KeyValue> toKeyValues(List<IndexEntry> entries, RangeQuery query, long revision) {
         if (query.sortTarget() == RangeQuery.SortTarget.VALUE) {
             return toKeyValuesSortedByValue(entries, query, revision);
@@ -242,7 +249,10 @@ public final class ReadTxn {
         return limit > 0 && limit < size ? (int) limit : size;
     }
 
-    /** Null when they stand as wanted. Equal ones keep the order of their keys (KV-15). */
+    /**
+     * Returns the comparator for a query, or null if the entries are already in order. Ties stay in
+     * key order.
+     */
     private static Comparator<IndexEntry> comparator(RangeQuery query) {
         Comparator<IndexEntry> ascending =
                 switch (query.sortTarget()) {
@@ -259,7 +269,10 @@ public final class ReadTxn {
         return KeyValueCodec.decode(entry, records.read(entry, revision));
     }
 
-    /** From the index alone, and without the lease, which etcd does not keep there (KV-13). */
+    /**
+     * Builds a key-value from the index alone. The lease is omitted, because etcd's index does not
+     * have it.
+     */
     private static KeyValue withoutValue(IndexEntry entry) {
         return new KeyValue(
                 entry.key, entry.createRevision(), entry.mainRevision, entry.version(), EMPTY, 0);

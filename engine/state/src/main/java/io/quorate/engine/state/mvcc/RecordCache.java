@@ -5,9 +5,9 @@ import io.quorate.engine.state.index.IndexEntry;
 import java.util.ArrayDeque;
 
 /**
- * Which index entries still hold their row, oldest first. Rows that are not committed yet are only
- * there, so they stay; committed ones go, oldest first, when they take more than their share. Used
- * by the apply thread.
+ * A FIFO queue of the index entries that still hold their encoded record. Uncommitted records exist
+ * nowhere else, so records are evicted only after a commit, until the cache is within its size
+ * limit. Confined to the apply thread.
  */
 public final class RecordCache {
     private final long maxBytes;
@@ -18,13 +18,13 @@ public final class RecordCache {
         this.maxBytes = maxBytes;
     }
 
-    /** Takes an entry whose row is in no committed batch yet. */
+    /** Adds an entry whose record has not been committed yet. */
     public void add(IndexEntry entry) {
         entries.addLast(entry);
         bytes += entry.record().length;
     }
 
-    /** All rows taken so far are in the store. */
+    /** Signals that all added records are in the store, and evicts the excess. */
     public void committed() {
         while (bytes > maxBytes) {
             IndexEntry oldest = entries.removeFirst();

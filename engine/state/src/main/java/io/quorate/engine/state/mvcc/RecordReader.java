@@ -10,26 +10,29 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.HexFormat;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Where a read finds its rows: in the index entry while it is cached, else in a view of the store
- * that is opened when the first row is missed. A row that lost its place in the cache is committed,
- * so a view opened afterwards has it, unless compaction removed it meanwhile: compaction announces
- * its revision before it removes anything, so looking at that revision after the view is open
- * tells.
+ * Loads the records for one read: from the index entry if the record is cached, and otherwise from
+ * a lazily opened view of the store.
+ *
+ * <p>An evicted record has been committed, so a view opened afterwards contains it, unless
+ * compaction has deleted it. Compaction publishes its revision before it deletes anything, so
+ * checking the compact revision after opening the view detects that case.
  */
 public final class RecordReader implements AutoCloseable {
     private final StateStore store;
     private final LongSupplier compactRevision;
     private final BooleanSupplier canceled;
-    private ReadView view;
+    private @Nullable ReadView view;
 
     /**
-     * @param compactRevision the newest one, not that of the read
-     * @param canceled whether nobody waits for the answer any more; asked before each row
+     * @param compactRevision supplies the latest compact revision, not that of the read's snapshot
+     * @param canceled whether the request was canceled; polled before each record
      */
     public RecordReader(StateStore store, LongSupplier compactRevision, BooleanSupplier canceled) {
         this.store = store;
@@ -38,9 +41,11 @@ public final class RecordReader implements AutoCloseable {
     }
 
     /**
-     * @param revision what the read reads at
-     * @throws CompactedDuringReadException when the row may be gone
-     * @throws EtcdException CANCELED when nobody waits for the answer any more
+     * Returns the encoded record of an index entry.
+     *
+     * @param revision the revision of the read
+     * @throws CompactedDuringReadException if compaction may have deleted the record
+     * @throws EtcdException CANCELED if the request was canceled
      */
     byte[] read(IndexEntry entry, long revision) {
         if (canceled.getAsBoolean()) throw EtcdError.CANCELED.exception();
@@ -49,7 +54,8 @@ public final class RecordReader implements AutoCloseable {
         byte[] key = RevisionKey.of(entry);
         record = view(revision).get(Keyspaces.KEY, key);
         if (record != null) return record;
-        // The view is older than the commit of this row, which was cached when the view was opened.
+        // The view predates the commit of this record, which was still cached when the view was
+        // opened.
         close();
         record = view(revision).get(Keyspaces.KEY, key);
         if (record == null) throw missing(key);
@@ -65,7 +71,9 @@ public final class RecordReader implements AutoCloseable {
     }
 
     /**
-     * @throws CompactedDuringReadException when compaction has passed the revision
+     * Checks that a revision is still readable.
+     *
+     * @throws CompactedDuringReadException if it has been compacted
      */
     void checkNotCompacted(long revision) {
         if (revision < compactRevision.getAsLong()) throw CompactedDuringReadException.INSTANCE;
@@ -73,9 +81,9 @@ public final class RecordReader implements AutoCloseable {
 
     public static StorageException missing(byte[] key) {
         return new StorageException.CorruptionException(
-                "keyspace key has no row "
+                "keyspace key is missing the indexed record "
                         + HexFormat.of().formatHex(key)
-                        + " that the index knows; restore this member from a snapshot or from its"
+                        + "; restore this member from a snapshot or from its"
                         + " peers",
                 null);
     }
@@ -95,7 +103,8 @@ public final class RecordReader implements AutoCloseable {
     }
 
     /**
-     * Compaction passed the revision of a running read; the read starts again from the new state.
+     * Signals that the revision of a running read was compacted. The read is retried on the new
+     * snapshot.
      */
     public static final class CompactedDuringReadException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -103,7 +112,7 @@ public final class RecordReader implements AutoCloseable {
                 new CompactedDuringReadException();
 
         private CompactedDuringReadException() {
-            super("compaction overtook a read", null, false, false);
+            super("the revision was compacted during the read", null, false, false);
         }
     }
 }

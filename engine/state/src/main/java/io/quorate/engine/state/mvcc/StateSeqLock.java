@@ -6,17 +6,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Keeps reads apart from the moment in which another state takes the place of this one. A read
- * takes no lock: it looks at the heap and at the store one after the other, and finds out
- * afterwards whether both were of one state.
+ * A sequence lock that isolates reads from snapshot installs. A read accesses the index and the
+ * store without locking, and validates afterwards that both belonged to the same state.
  */
 public final class StateSeqLock {
-    /** Odd while the state is being replaced; each state has an even number of its own. */
+    /** Odd while the state is being replaced, and a new even number afterwards. */
     private volatile long sequence;
 
     private volatile CompletableFuture<Void> writeDone = CompletableFuture.completedFuture(null);
 
-    /** Replaces the state. For the apply thread. */
+    /** Runs a replacement of the state. Apply thread only. */
     public void write(Runnable replacement) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         writeDone = done;
@@ -30,10 +29,11 @@ public final class StateSeqLock {
     }
 
     /**
-     * The answer of a read that saw one state; it is read again until there is one. Waits while the
-     * state is being replaced.
+     * Runs a read, and retries it until no replacement has overlapped it. Blocks while a
+     * replacement is in progress.
      *
-     * @param reader may find data corrupt that belong to two states
+     * @param reader may throw a spurious corruption error if it sees two different states, which
+     *     also causes a retry
      */
     public <T> T read(Supplier<T> reader) {
         while (true) {
@@ -48,12 +48,14 @@ public final class StateSeqLock {
         }
     }
 
-    /** The number of the state, for {@link #validate}. */
+    /** Returns the current sequence number, for {@link #validate}. */
     public long sequence() {
         return sequence;
     }
 
-    /** Whether what was read since then is of one state. */
+    /**
+     * Returns whether no replacement has been in progress since {@code startSequence} was obtained.
+     */
     public boolean validate(long startSequence) {
         return startSequence % 2 == 0 && startSequence == sequence;
     }

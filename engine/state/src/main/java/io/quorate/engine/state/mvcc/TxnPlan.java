@@ -12,8 +12,11 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * The way a transaction takes, chosen by the state before it: the branch of the outer one and, in
- * the order of their operations, those of the transactions inside that branch (TX-15).
+ * The branches that a transaction takes. As in etcd, all compares, including those of nested
+ * transactions, are evaluated against the state before the transaction.
+ *
+ * @param ops the operations of the selected branch
+ * @param nested the plans of the nested transactions in that branch, in order
  */
 public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nested) {
     public static TxnPlan choose(ReadTxn readTxn, Command.Txn txn) {
@@ -27,16 +30,17 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
     }
 
     /**
-     * Looks for all that could fail before anything is changed (TX-20, TX-21).
+     * Validates all operations before anything is changed, so that the transaction cannot fail
+     * halfway.
      *
-     * @throws EtcdException for the first operation that cannot be done
+     * @throws EtcdException for the first operation that would fail
      */
     public void check(ReadTxn readTxn, LongPredicate leaseExists) {
         check(readTxn, leaseExists, new ArrayList<>());
     }
 
     /**
-     * @param deleted what the operations before delete
+     * @param deleted the ranges that earlier operations delete
      */
     private void check(ReadTxn readTxn, LongPredicate leaseExists, List<KeyRange> deleted) {
         int next = 0;
@@ -53,7 +57,7 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
         }
     }
 
-    /** Checks a put against the state before the command (KV-33..KV-35). */
+    /** Validates the lease and the ignore flags of a put against the state before the command. */
     public static void checkPut(
             ReadTxn readTxn, LongPredicate leaseExists, Command.Put put, List<KeyRange> deleted) {
         if (put.lease() != 0 && !leaseExists.test(put.lease())) {
@@ -66,7 +70,7 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
         }
     }
 
-    /** Answers a plan that holds ranges only. */
+    /** Executes a plan that contains only range operations. */
     public Result.Txn read(ReadTxn readTxn) {
         List<Result.OpResult> results = new ArrayList<>(ops.size());
         for (Command.Op op : ops) {
@@ -80,6 +84,7 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
 
     public static IllegalArgumentException emptyOpException() {
         return new IllegalArgumentException(
-                "an operation with nothing set; use RequestChecks before proposing");
+                "the transaction has an empty operation; validate it with RequestValidator before"
+                        + " proposing it");
     }
 }

@@ -3,41 +3,42 @@ package io.quorate.engine.state.schema;
 import io.quorate.engine.state.model.KeyValue;
 
 /**
- * The rows of {@link Keyspaces#KEY}, for code that carries a state from one place to another
- * (DD-06).
+ * Encodes and decodes the records of {@link Keyspaces#KEY}, for tools that import or export a
+ * state.
  */
 public final class KeyRecords {
     private KeyRecords() {}
 
     /**
-     * Main revision in the key of a row.
+     * Returns the main revision of a record key.
      *
-     * @throws io.quorate.spi.storage.StorageException.CorruptionException when it is not a revision
+     * @throws io.quorate.spi.storage.StorageException.CorruptionException if the key is not a
+     *     revision
      */
     public static long revision(byte[] revisionKey) {
         return RevisionKey.mainRevision(revisionKey);
     }
 
-    /** Whether the row deletes its key. */
+    /** Returns whether a record key marks a deletion. */
     public static boolean isTombstone(byte[] revisionKey) {
         return RevisionKey.isTombstone(revisionKey);
     }
 
-    /** The key of the first row of a revision. */
+    /** Returns the record key of the first put of a revision. */
     public static byte[] revisionKey(long revision) {
         return RevisionKey.of(revision, 0, false);
     }
 
     /**
-     * The key of a row that puts a key.
+     * Returns the record key of a put.
      *
-     * @param sub tells the puts of one revision apart, from 0
+     * @param sub the sub revision, which numbers the changes within a revision from 0
      */
     public static byte[] revisionKey(long revision, long sub) {
         return RevisionKey.of(revision, sub, false);
     }
 
-    /** The row of a key. */
+    /** Encodes a key-value as an {@code mvccpb.KeyValue}. */
     public static byte[] encode(KeyValue kv) {
         return KeyValueCodec.encode(
                 kv.key(),
@@ -49,9 +50,10 @@ public final class KeyRecords {
     }
 
     /**
-     * What a row says.
+     * Decodes a record.
      *
-     * @throws io.quorate.spi.storage.StorageException.CorruptionException when it is not a KeyValue
+     * @throws io.quorate.spi.storage.StorageException.CorruptionException if it is not an {@code
+     *     mvccpb.KeyValue}
      */
     public static KeyValue decode(byte[] record) {
         return KeyValueCodec.decode(record);

@@ -7,11 +7,11 @@ import io.quorate.spi.storage.StorageException;
 import java.util.Arrays;
 
 /**
- * Rows in the wire form of mvccpb.KeyValue: key 1, create_revision 2, mod_revision 3, version 4,
- * value 5, lease 6, zero fields left out, fields ascending; byte for byte what protobuf writes.
+ * A codec for {@code mvccpb.KeyValue} records (key 1, create_revision 2, mod_revision 3, version 4,
+ * value 5, lease 6). Its output is byte-for-byte what protobuf writes.
  *
- * <p>An instance reads one row at a time and keeps where its fields stand, so that callers copy
- * only what they want. Used by one thread.
+ * <p>An instance parses one record at a time and remembers the field offsets, so that callers copy
+ * only the fields that they need. Not thread-safe.
  */
 public final class KeyValueCodec {
     private static final byte[] EMPTY = new byte[0];
@@ -23,7 +23,7 @@ public final class KeyValueCodec {
     private static final int VALUE = 5 << 3 | 2;
     private static final int LEASE = 6 << 3;
 
-    /** Most bytes of a tag and a number, or a length, behind it. */
+    /** Maximum size of a tag plus the varint that follows it. */
     private static final int MAX_FIELD_HEADER_BYTES = 20;
 
     private byte[] record;
@@ -62,7 +62,7 @@ public final class KeyValueCodec {
         return record;
     }
 
-    /** The record of a tombstone: the key alone. */
+    /** Encodes a tombstone, which contains only the key. */
     public static byte[] tombstone(byte[] key) {
         return encode(key, 0, 0, 0, EMPTY, 0);
     }
@@ -71,7 +71,7 @@ public final class KeyValueCodec {
         return new KeyValueCodec().read(record).keyValue();
     }
 
-    /** As {@link #decode(byte[])}, with the key of the index instead of a copy. */
+    /** Like {@link #decode(byte[])}, but reuses the index entry's key instead of copying it. */
     public static KeyValue decode(IndexEntry entry, byte[] record) {
         KeyValueCodec codec = new KeyValueCodec().read(record);
         return new KeyValue(
@@ -84,9 +84,9 @@ public final class KeyValueCodec {
     }
 
     /**
-     * Finds the fields of a row; fields that we do not know are passed over.
+     * Parses a record, skipping unknown fields.
      *
-     * @throws StorageException.CorruptionException when it is not a KeyValue
+     * @throws StorageException.CorruptionException if the record is malformed
      */
     public KeyValueCodec read(byte[] bytes) {
         reset(bytes, bytes.length);
@@ -95,13 +95,13 @@ public final class KeyValueCodec {
     }
 
     /**
-     * Finds the fields beside the value, from what a row begins and ends with.
+     * Parses all fields except the value from the first and last bytes of a record.
      *
-     * @param prefix changed by this
-     * @param suffix the bytes up to the end of the row
-     * @param length of the whole row
-     * @return false when it takes the whole row
-     * @throws StorageException.CorruptionException when it is not a KeyValue
+     * @param prefix the first bytes of the record; may be overwritten
+     * @param suffix the last bytes of the record, aligned to the end of the array
+     * @param length the length of the whole record
+     * @return false if the whole record is needed
+     * @throws StorageException.CorruptionException if the record is malformed
      */
     public boolean readPrefixAndSuffix(byte[] prefix, byte[] suffix, int length) {
         reset(prefix, length);
@@ -116,7 +116,7 @@ public final class KeyValueCodec {
         return false;
     }
 
-    /** Reads what follows the value, at the place of the value. */
+    /** Copies the bytes that follow the value over the start of the value, and parses them. */
     private boolean readAfterValue(byte[] suffix) {
         int trailingBytes = end - valueTo;
         if (trailingBytes > suffix.length || trailingBytes > record.length - valueFrom) {
@@ -176,7 +176,10 @@ public final class KeyValueCodec {
         if (offset > end) throw malformed();
     }
 
-    /** Reads a length; leaves {@code at} on the first byte and answers the place after the last. */
+    /**
+     * Reads the length of a bytes field. Leaves {@code offset} at its first byte, and returns the
+     * offset after its last.
+     */
     private int skipBytes() {
         long length = readVarint();
         if (length < 0 || length > end - offset) throw malformed();
@@ -195,8 +198,8 @@ public final class KeyValueCodec {
 
     private static StorageException malformed() {
         return new StorageException.CorruptionException(
-                "keyspace key: a row is not an mvccpb.KeyValue; restore this member from a snapshot"
-                        + " or from its peers",
+                "keyspace key: a record is not an mvccpb.KeyValue; restore this member from a"
+                        + " snapshot or from its peers",
                 null);
     }
 

@@ -4,9 +4,14 @@ import io.quorate.spi.storage.Keyspace;
 
 import java.util.List;
 
-/** The keyspaces of the state (DD-05). Names and ids are etcd's buckets, stable on disk. */
+/**
+ * The keyspaces of the state. Their names and IDs are those of etcd's buckets, and are part of the
+ * on-disk format.
+ */
 public final class Keyspaces {
-    /** 17-byte revision, 18 with the mark of a tombstone, to mvccpb.KeyValue (DD-06). */
+    /**
+     * Maps a revision (17 bytes, or 18 with the tombstone marker) to an {@code mvccpb.KeyValue}.
+     */
     public static final Keyspace KEY = new Keyspace(1, "key");
 
     public static final Keyspace META = new Keyspace(2, "meta");
@@ -19,12 +24,13 @@ public final class Keyspaces {
     public static final Keyspace AUTH_USERS = new Keyspace(21, "authUsers");
     public static final Keyspace AUTH_ROLES = new Keyspace(22, "authRoles");
 
-    /** The nodes of the v2 API by path; etcd has them outside of its buckets. */
+    /** The nodes of the v2 store, by path. etcd keeps them outside its backend. */
     public static final Keyspace V2_NODES = new Keyspace(30, "tree");
 
+    /** The event history of the v2 store. */
     public static final Keyspace V2_EVENTS = new Keyspace(31, "treeEvents");
 
-    /** All of them, in order of id. */
+    /** All keyspaces, in ID order. */
     public static final List<Keyspace> ALL =
             List.of(
                     KEY,

@@ -8,7 +8,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The keyspace of marks and small records beside the keys, wholly in the heap. */
+/**
+ * An in-memory copy of the {@code meta} keyspace, which holds the compaction progress and other
+ * small records. The apply thread writes, and any thread reads.
+ */
 public final class MetaStore {
     private final Map<String, byte[]> values = new ConcurrentHashMap<>();
 
@@ -25,13 +28,13 @@ public final class MetaStore {
         return name.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The revision stored under a name, -1 for none. */
+    /** Returns the revision stored under a name, or -1 if there is none. */
     public long revision(String name) {
         byte[] value = values.get(name);
         return value == null ? -1 : RevisionKey.mainRevision(value);
     }
 
-    /** The value or null. */
+    /** Returns the value stored under a name, or null if there is none. */
     public byte[] get(String name) {
         return values.get(name);
     }

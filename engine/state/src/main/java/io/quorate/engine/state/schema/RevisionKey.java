@@ -9,8 +9,9 @@ import java.nio.ByteOrder;
 import java.util.HexFormat;
 
 /**
- * The key of a row (DD-06): main revision as 8 bytes big-endian, {@code _}, sub revision as 8 bytes
- * big-endian, and {@code t} when the row is a tombstone. Rows sort by (main, sub) (SE-07).
+ * Encodes the key of an MVCC record as etcd does: the main revision as 8 big-endian bytes, {@code
+ * _}, the sub revision as 8 big-endian bytes, and {@code t} for a tombstone. Keys therefore sort by
+ * main revision and then by sub revision.
  */
 public final class RevisionKey {
     static final int LENGTH = 17;
@@ -38,7 +39,7 @@ public final class RevisionKey {
                 key.length == LENGTH || (key.length == LENGTH + 1 && key[LENGTH] == 't');
         if (!validLength || key[8] != '_' || (long) LONG.get(key, 0) < 0) {
             throw new StorageException.CorruptionException(
-                    "keyspace key, row "
+                    "keyspace key, record "
                             + HexFormat.of().formatHex(key)
                             + ": not a revision; restore this member from a snapshot or from its"
                             + " peers",

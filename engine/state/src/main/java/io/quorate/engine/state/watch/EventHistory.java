@@ -1,19 +1,21 @@
 package io.quorate.engine.state.watch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 
 /**
- * The newest revisions with their events, in the heap: all that no committed batch holds yet, since
- * nobody else has them in order, and before those the last ones committed, so that a watch a little
- * behind need not read the store.
+ * The events of the most recent revisions, kept on the heap. It holds all uncommitted revisions,
+ * which are not available in order anywhere else, and the latest committed ones, so that a slightly
+ * lagging watcher need not read the store.
  *
- * <p>A list that grows at one end and is forgotten at the other. The apply thread does both; any
- * thread may walk from {@link #oldest()}, and finds an end early when the list was forgotten under
- * its feet. What is forgotten is unlinked: a dead node in an old generation would keep alive all
- * that follows it, in each collection of the young one.
+ * <p>It is a singly linked list that the apply thread appends to and trims. Any thread may traverse
+ * it from {@link #oldest()}, but reaches a premature end if it is trimmed concurrently. Evicted
+ * nodes are unlinked, because a dead node in the old generation would keep all its successors alive
+ * in every young collection.
  */
 public final class EventHistory {
-    /** Most bytes of committed events kept. */
+    /** Size limit for the events of committed revisions. */
     private final long maxCommittedBytes;
 
     private volatile Node oldest;
@@ -22,14 +24,14 @@ public final class EventHistory {
     private long bytes;
 
     /**
-     * @param revision the last one that is in the store
+     * @param revision the last revision that is in the store
      */
     public EventHistory(long revision, long maxCommittedBytes) {
         this.maxCommittedBytes = maxCommittedBytes;
         oldest = newest = new Node(revision, List.of());
     }
 
-    /** Takes the changes of the next revision, in order. */
+    /** Appends the events of the next revision. */
     public void append(long revision, List<WatchEvent> events) {
         Node node = new Node(revision, events);
         bytes += node.bytes;
@@ -38,17 +40,19 @@ public final class EventHistory {
     }
 
     /**
-     * Begins anew after another state took the place of this one. A thread that walks the old list
-     * finds its end.
+     * Empties the history after a snapshot install. A thread that is traversing the old list
+     * reaches its end.
      *
-     * @param revision the last one of the new state, which is in the store
+     * @param revision the last revision of the new state, which is in the store
      */
     public void reset(long revision) {
         bytes = 0;
         oldest = newest = new Node(revision, List.of());
     }
 
-    /** All revisions taken so far are in the store. */
+    /**
+     * Signals that all appended revisions are in the store, and trims the list to its size limit.
+     */
     public synchronized void committed() {
         while (bytes > maxCommittedBytes
                 && oldest.next != null
@@ -61,32 +65,32 @@ public final class EventHistory {
     }
 
     /**
-     * Protects a walk from an early end: the revisions after this one stay linked until the next
-     * call. A thread that starts to walk gives 0 before it looks where; {@link Long#MAX_VALUE} ends
-     * it. Any thread, one at a time.
+     * Prevents the revisions after {@code revision} from being trimmed, until the next call. Pass 0
+     * before locating the start of a traversal, and {@link Long#MAX_VALUE} to lift the restriction.
+     * May be called from any thread, but there is only one such restriction at a time.
      */
     synchronized void retainAfter(long revision) {
         retainedAfter = revision;
     }
 
-    /** The store has this revision and all before it; those after it follow by {@code next}. */
+    /** Returns the head of the list. Its revision and all earlier ones are in the store. */
     Node oldest() {
         return oldest;
     }
 
-    /** The last one taken; it may not be published yet. */
+    /** Returns the last appended revision, which may not be published yet. */
     Node newest() {
         return newest;
     }
 
-    /** One revision. */
+    /** The events of one revision. */
     static final class Node {
         final long revision;
         final List<WatchEvent> events;
         final int bytes;
 
-        /** Null at the end, and once forgotten. */
-        volatile Node next;
+        /** Null for the last node and for evicted nodes. */
+        volatile @Nullable Node next;
 
         Node(long revision, List<WatchEvent> events) {
             this.revision = revision;

@@ -20,25 +20,34 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Reads past revisions for watches that are behind: from the store up to what the {@link
- * EventHistory} still has, and then from that. Runs on the reader's thread, without a lock.
+ * Reads past revisions for unsynced watchers: first from the store, then from the {@link
+ * EventHistory}. It runs on the consumer's thread, without locks.
  *
- * <p>Why nothing is missed, in the order in which it looks: (1) the oldest revision in the heap;
- * all before it are committed. (2) The published state: the revisions from (1) to there are linked,
- * or were forgotten meanwhile and end the piece early; the next piece finds them in the store. (3)
- * A view of the store: it has all that was committed at (1), unless compaction removed it. (4) The
- * newest compact revision: compaction announces before it removes, and removes nothing that a watch
- * from the announced revision on would see; watches from before it are told that they are
- * compacted.
+ * <p>No event is missed, because the shared state is read in this order:
+ *
+ * <ol>
+ *   <li>The oldest revision in the history. All revisions up to it are committed.
+ *   <li>The published snapshot. The revisions from (1) to its revision are linked in the history.
+ *       If they are trimmed concurrently, the batch ends early, and the next batch reads them from
+ *       the store.
+ *   <li>A view of the store. It has everything that was committed at (1), unless compaction has
+ *       deleted it.
+ *   <li>The latest compact revision. Compaction publishes it before deleting anything, and keeps
+ *       every event from that revision onward. Watchers that need earlier revisions are reported as
+ *       compacted.
+ * </ol>
  */
 final class HistoryReader {
-    /** Most revisions with a hit in one piece (WA-22). */
+    /** Maximum number of revisions with matching events in one batch. */
     static final int MAX_REVISIONS = 1000;
 
-    /** About the most bytes of events, and of references to them, in one piece. */
+    /** Approximate size limit of a batch, counting events and the references to them. */
     private static final long MAX_BATCH_BYTES = 1 << 20;
 
-    /** A piece ends after so many rows without a hit, so that its reader may do something else. */
+    /**
+     * A batch ends after this many scanned events, even without matches, so that the consumer can
+     * do other work.
+     */
     private static final int MAX_SCANNED_RECORDS = 50_000;
 
     private static final int REFERENCE_BYTES = 16;
@@ -53,7 +62,7 @@ final class HistoryReader {
     private WatchEvent event;
     private boolean matched;
 
-    /** All events up to this revision have been looked at. */
+    /** All events up to this revision have been processed. */
     private long endRevision;
 
     private long lastMatchedRevision;
@@ -68,9 +77,11 @@ final class HistoryReader {
     }
 
     /**
-     * @param messages in order for each watch
-     * @param endRevision the watches have been given all up to this revision
-     * @param compacted watches that need revisions which are gone
+     * The result of one read.
+     *
+     * @param messages in revision order for each watcher
+     * @param endRevision the revision up to which the watchers have now received all events
+     * @param compacted the watchers that need compacted revisions
      */
     record Batch(
             List<WatchMessage.Events> messages,
@@ -78,7 +89,7 @@ final class HistoryReader {
             List<Watcher> compacted,
             long compactRevision) {}
 
-    /** Reads one piece for watches that are UNSYNCED. Used once. */
+    /** Reads one batch for the given unsynced watchers. May be called only once per instance. */
     Batch read(List<Watcher> unsynced) {
         EventHistory.Node oldest = history.oldest();
         IndexSnapshot snapshot = snapshots.get();
@@ -110,7 +121,8 @@ final class HistoryReader {
         if (from <= oldest.revision && !readStore(view, from, Math.min(oldest.revision, last))) {
             return;
         }
-        // No further than the list goes: a state that was replaced ends before the published one.
+        // Stop at the end of the list: after a snapshot install, the old list ends before the
+        // published revision.
         long reached = Math.min(oldest.revision, last);
         for (EventHistory.Node node = oldest.next;
                 node != null && node.revision <= last;
@@ -124,7 +136,10 @@ final class HistoryReader {
         endRevision = Math.max(endRevision, reached);
     }
 
-    /** False when the piece was full before the last revision. */
+    /**
+     * Reads revisions from the store, and returns false if the batch became full before {@code
+     * last}.
+     */
     private boolean readStore(ReadView view, long from, long last) {
         byte[] low = RevisionKey.of(from, 0, false);
         byte[] high = RevisionKey.of(last + 1, 0, false);
@@ -135,7 +150,7 @@ final class HistoryReader {
                 byte[] revisionKey = cursor.key();
                 long main = RevisionKey.mainRevision(revisionKey);
                 if (main != revision) {
-                    // All of the revision before has been looked at; those between are not there.
+                    // The previous revision is complete, and there are no records in between.
                     endRevision = main - 1;
                     if (isFull()) return false;
                     revision = main;
@@ -185,13 +200,13 @@ final class HistoryReader {
     }
 
     /**
-     * Looks up what was there before each event (WA-15), unless that is known already. What has
-     * been compacted is not told.
+     * Loads the previous key-value of each event that does not have it yet. A compacted version is
+     * reported as absent.
      */
     static void loadPrevKvs(
             WatchMessage.Events message, StateStore store, Supplier<IndexSnapshot> snapshots) {
         List<WatchEvent> events = message.events();
-        // The versions of a key are linked from the newest one on: walk there once for each key.
+        // Versions are linked from newest to oldest, so traverse that chain only once per key.
         boolean unfiltered = !message.query().noPuts() && !message.query().noDeletes();
         Map<Key, WatchEvent> lastEventByKey =
                 unfiltered && events.size() > 1 ? new HashMap<>() : null;
@@ -215,18 +230,20 @@ final class HistoryReader {
         byte[] record = prior.record();
         byte[] key = RevisionKey.of(prior);
         if (record == null) {
-            // It was committed before it lost its place in the heap: a view opened now has it.
+            // A record is evicted from the cache only after its commit, so a view opened now has
+            // it.
             try (ReadView view = store.view()) {
                 record = view.get(Keyspaces.KEY, key);
             }
         }
-        // A compaction under way leaves gaps between versions, and has announced itself before.
+        // A running compaction can leave gaps in the version chain, but it publishes its revision
+        // first.
         if (event.revision() - 1 < snapshots.get().compactRevision()) return null;
         if (record == null) throw RecordReader.missing(key);
         return record;
     }
 
-    /** A key that can be looked up. */
+    /** A byte array that can be used as a hash map key. */
     private record Key(byte[] bytes) {
         @Override
         public boolean equals(Object other) {

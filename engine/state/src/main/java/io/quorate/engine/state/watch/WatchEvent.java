@@ -4,33 +4,34 @@ import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.schema.KeyValueCodec;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 
 /**
- * One change of one key. Shared by all watches that see it, and so are its arrays: they are not to
- * be changed.
+ * A put or a deletion of one key. An event and its arrays are shared by all watchers that receive
+ * it, and must not be modified. Thread-safe.
  */
 public final class WatchEvent {
     private final byte[] key;
     private final long revision;
     private final boolean delete;
 
-    /** The stored row: of a put the key-value itself, of a delete the key alone. */
+    /** The stored record: the whole key-value for a put, and only the key for a deletion. */
     private final byte[] record;
 
     /**
-     * Leads to the version before; null for an event that was read from the store. The entry
-     * itself, not the one before: compaction cuts behind it, so an event keeps no history alive.
+     * Used to find the previous version; null for an event that was read from the store. This is
+     * the event's own entry, so that compaction can unlink older versions and the event does not
+     * keep them alive.
      */
     private final IndexEntry entry;
 
-    /**
-     * Encoded by the first thread that asks; threads that ask at the same time write equal bytes.
-     */
+    /** Encoded lazily. The race is benign, because all threads compute the same bytes. */
     private byte[] keyValue;
 
-    /** Looked up by the first thread that asks; threads that ask at the same time find the same. */
-    private volatile Previous previous;
+    /** Loaded lazily. The race is benign, because all threads find the same record. */
+    private volatile @Nullable Previous previous;
 
     private WatchEvent(byte[] key, long revision, boolean delete, byte[] record, IndexEntry entry) {
         this.key = key;
@@ -54,7 +55,7 @@ public final class WatchEvent {
         return key;
     }
 
-    /** The revision that made the change; several events of a transaction have the same. */
+    /** Returns the revision of the change. All events of a transaction have the same revision. */
     public long revision() {
         return revision;
     }
@@ -63,14 +64,14 @@ public final class WatchEvent {
         return delete;
     }
 
-    /** Whether it is a put of a key that was not there before (WA-18). */
+    /** Returns whether this is a put that created the key. */
     public boolean isCreate() {
         return !delete && new KeyValueCodec().read(record).createRevision() == revision;
     }
 
     /**
-     * The key-value in the wire form of mvccpb.KeyValue: for a put all of it (WA-16), for a delete
-     * the key and the revision of the delete (WA-17).
+     * Returns the encoded {@code mvccpb.KeyValue}. For a deletion, it has only the key and the mod
+     * revision.
      */
     public byte[] keyValue() {
         byte[] encoded = keyValue;
@@ -81,15 +82,15 @@ public final class WatchEvent {
         return encoded;
     }
 
-    /** As {@link #keyValue()}, decoded. */
+    /** Returns {@link #keyValue()} in decoded form. */
     public KeyValue decoded() {
         return KeyValueCodec.decode(keyValue());
     }
 
     /**
-     * The key-value before the change in the wire form of mvccpb.KeyValue, for watches that asked
-     * for it ({@link WatchMessage.Events#prevKv}); null when the key was not there, or when that
-     * version has been compacted (WA-15).
+     * Returns the encoded {@code mvccpb.KeyValue} before the change, or null if the key did not
+     * exist or that version has been compacted. Available only if the watch requested it; see
+     * {@link WatchMessage.Events#prevKv}.
      */
     public byte[] previousKeyValue() {
         Previous loaded = previous;
@@ -100,9 +101,7 @@ public final class WatchEvent {
         return previous != null;
     }
 
-    /**
-     * @param previousRecord the row, null for none
-     */
+    /** Sets the previous record, or null if there is none. */
     void setPrevious(byte[] previousRecord) {
         previous = new Previous(previousRecord);
     }
@@ -111,7 +110,7 @@ public final class WatchEvent {
         return entry;
     }
 
-    /** About what it holds in the heap. */
+    /** Returns the approximate heap usage in bytes. */
     int bytes() {
         return record.length + key.length + 64;
     }

@@ -6,6 +6,8 @@ import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.spi.storage.StateStore;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,41 +23,44 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * All watches of a state machine.
+ * Manages all watches of a state machine; the equivalent of etcd's {@code watchableStore}.
+ * Thread-safe.
  *
- * <p>How an event gets to a reader: the apply thread appends each revision to the {@link
- * EventHistory}, publishes it, and starts the dispatcher, or does the dispatcher's work where that
- * is little; it never waits for the hub's lock. The dispatcher finds the watches of each event in
- * an index, queues messages with the shared event on their streams, and wakes the readers. A watch
- * that is behind, because it starts in the past or because its stream's queue was full, is not in
- * that index: its reader reads the history itself ({@link HistoryReader}) and puts the watch into
- * the index when it has reached what was dispatched.
+ * <p>The apply thread appends each revision to the {@link EventHistory}, publishes it and schedules
+ * the dispatcher. If there is little to do, it dispatches inline instead; it never blocks on the
+ * hub's lock. The dispatcher looks up the synced watchers for each event, queues messages on their
+ * streams, and wakes the consumers.
  *
- * <p>Laws, for each watch:
+ * <p>A watcher is unsynced if it starts at a past revision or its stream's queue was full. The
+ * dispatcher ignores it. Instead, its consumer reads the missed events with a {@link
+ * HistoryReader}, and marks the watcher as synced once it has caught up.
+ *
+ * <p>Guarantees for each watch:
  *
  * <ul>
- *   <li>It sees every event of its range from its start on, once, in order of revisions and inside
- *       a revision in the order of changes; all of a revision together (T23).
- *   <li>It ends with {@link WatchMessage.Compacted} rather than miss one.
- *   <li>A progress message never comes before an event that it covers (T5).
- *   <li>No event is told before reads see it.
+ *   <li>It receives every event in its range from its start revision onward, exactly once and in
+ *       order. The events of one revision are delivered together.
+ *   <li>If it cannot receive an event because of compaction, it ends with {@link
+ *       WatchMessage.Compacted}.
+ *   <li>A progress notification never precedes an event that it covers.
+ *   <li>No event is delivered before it is visible to reads.
  * </ul>
  *
- * <p>How a service of this process uses it:
+ * <p>Usage:
  *
- * {@snippet :
- * Semaphore news = new Semaphore(0);
- * try (WatchStream stream = state.watches().open(news::release)) {
+ * <pre>{@code
+ * Semaphore available = new Semaphore(0);
+ * try (WatchStream stream = state.watches().open(available::release)) {
  *     stream.create(0, WatchQuery.key(key, revision + 1));
  *     while (true) {
  *         for (WatchMessage m = stream.next(); m != null; m = stream.next()) handle(m);
- *         news.acquire();
+ *         available.acquire();
  *     }
  * }
- * }
+ * }</pre>
  */
 public final class WatchHub implements AutoCloseable {
-    /** Watches times events up to which the apply thread dispatches a revision. */
+    /** The apply thread dispatches a revision inline if watchers times events is at most this. */
     private static final int MAX_INLINE_DISPATCH_WORK = 128;
 
     private final StateStore store;
@@ -65,25 +70,31 @@ public final class WatchHub implements AutoCloseable {
     private final Executor dispatcher;
     private final AtomicBoolean dispatching = new AtomicBoolean();
 
-    /** Guards the fields below, the streams' watches and the watches' states. Short. */
+    /**
+     * Guards the fields below, each stream's watchers, and the watchers' states. Normally held only
+     * briefly.
+     */
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Set<WatchStream> streams = new HashSet<>();
     private final WatcherIndex synced = new WatcherIndex();
 
-    /** Watches; read without the lock by the apply thread. */
+    /** The apply thread reads this without the lock. */
     private volatile int watcherCount;
 
-    // These two are read without the lock, which is held while a snapshot is put in place.
+    // These two are read without the lock, which is held throughout a snapshot install.
     private volatile int unsyncedCount;
     private volatile int streamCount;
 
     private volatile boolean closed;
 
-    /** The last revision dispatched; null while there are no watches, to keep no history alive. */
-    private EventHistory.Node lastDispatched;
+    /**
+     * The last dispatched revision. Null while there are no watchers, so that no history is
+     * retained.
+     */
+    private EventHistory.@Nullable Node lastDispatched;
 
-    /** The watchers that the revision being dispatched concerns. */
+    /** The watchers that match the revision being dispatched. */
     private final List<Watcher> matchedWatchers = new ArrayList<>();
 
     private WatchEvent event;
@@ -93,7 +104,8 @@ public final class WatchHub implements AutoCloseable {
     private final LongAdder deliveredEvents = new LongAdder();
 
     /**
-     * @param dispatcher runs a short task soon, never rejects, and may run it at once
+     * @param dispatcher runs short tasks promptly, possibly on the calling thread, and never
+     *     rejects one
      */
     public WatchHub(
             StateStore store,
@@ -109,11 +121,11 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /**
-     * A new stream without watches.
+     * Opens a stream without watches.
      *
-     * @param onAvailable called when there is something to read after {@link WatchStream#next} has
-     *     answered null, and for the first message; by any thread that changes the state or the
-     *     stream, so it must only start or notify the reader
+     * @param onAvailable called for the first message, and whenever a message becomes available
+     *     after {@link WatchStream#next} has returned null. It runs on any thread that changes the
+     *     state or the stream, so it must only schedule or signal the consumer
      */
     public WatchStream streamCount(Runnable onAvailable) {
         WatchStream stream = new WatchStream(this, onAvailable);
@@ -132,7 +144,7 @@ public final class WatchHub implements AutoCloseable {
         return stream;
     }
 
-    /** Ends all streams with {@link WatchMessage.Closed}. A second call does nothing. */
+    /** Ends all streams with {@link WatchMessage.Closed}. Idempotent. */
     @Override
     public void close() {
         List<WatchStream> closedStreams;
@@ -150,41 +162,44 @@ public final class WatchHub implements AutoCloseable {
         wake(closedStreams);
     }
 
-    /** Streams open now (ME-31). */
+    /** Returns the number of open streams. */
     public int streamCount() {
         return streamCount;
     }
 
-    /** Watches now (ME-31). */
+    /** Returns the number of watchers. */
     public int watcherCount() {
         return watcherCount;
     }
 
-    /** Watches that are behind now (ME-31). */
+    /** Returns the number of unsynced watchers. */
     public int slowWatcherCount() {
         return unsyncedCount;
     }
 
-    /** Events that wait for their readers now, counted for each watch (ME-31). */
+    /** Returns the number of queued events, counted once per watcher. */
     public long pendingEventCount() {
         return queuedEvents.sum();
     }
 
-    /** Events handed to readers since the start, counted for each watch (ME-31). */
+    /** Returns the total number of delivered events, counted once per watcher. */
     public long deliveredEventCount() {
         return deliveredEvents.sum();
     }
 
-    // ---- the apply thread
+    // ---- called by the apply thread ----
 
-    /** A revision was published. */
+    /** Signals that a revision has been published. */
     public void onPublished() {
-        // A watch that is created after this look starts after the revision, or reads it itself.
+        // A watcher that is created after this check either starts after the revision or reads it
+        // from the history.
         if (watcherCount == 0 || dispatching.get() || tryDispatchInline()) return;
         if (dispatching.compareAndSet(false, true)) dispatcher.execute(this::dispatch);
     }
 
-    /** Dispatches the newest revision in this thread, if that costs less than to wake another. */
+    /**
+     * Dispatches the newest revision on this thread if that is cheaper than waking the dispatcher.
+     */
     private boolean tryDispatchInline() {
         EventHistory.Node newest = history.newest();
         if ((long) watcherCount * newest.events.size() > MAX_INLINE_DISPATCH_WORK
@@ -202,10 +217,10 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /**
-     * Replaces the state under the watches: those that had all of the old state read what the new
-     * one has beyond it, as if they had fallen behind (T6).
+     * Replaces the state for a snapshot install. All watchers become unsynced, and then read the
+     * revisions that the new state adds.
      *
-     * @param replacement puts the new state into the store, restarts the history and publishes
+     * @param replacement installs the new state, resets the history and publishes the new snapshot
      */
     public void replaceState(Runnable replacement) {
         Set<WatchStream> toWake = new LinkedHashSet<>();
@@ -216,7 +231,8 @@ public final class WatchHub implements AutoCloseable {
                 for (Watcher watcher : stream.watchers.values()) markUnsynced(watcher);
                 toWake.add(stream);
             }
-            // Over before the lock is free: whoever gets that reads the new state, or is woken.
+            // Finishes before the lock is released, so the next holder either reads the new state
+            // or is woken.
             seqLock.write(replacement);
             if (watcherCount > 0) setLastDispatched(history.newest());
         } finally {
@@ -232,7 +248,7 @@ public final class WatchHub implements AutoCloseable {
         addUnsynced(watcher);
     }
 
-    // ---- the dispatcher
+    // ---- dispatcher ----
 
     private void dispatch() {
         dispatching.set(false);
@@ -246,7 +262,7 @@ public final class WatchHub implements AutoCloseable {
         wake(toWake);
     }
 
-    /** Gives all that is published to the watches in the index. */
+    /** Dispatches all published revisions to the synced watchers. */
     private void dispatchPending(Set<WatchStream> toWake) {
         if (lastDispatched == null) return;
         long revision = snapshots.get().revision();
@@ -259,7 +275,7 @@ public final class WatchHub implements AutoCloseable {
         history.retainAfter(lastDispatched.revision);
     }
 
-    private void setLastDispatched(EventHistory.Node dispatched) {
+    private void setLastDispatched(EventHistory.@Nullable Node dispatched) {
         lastDispatched = dispatched;
         history.retainAfter(lastDispatched == null ? Long.MAX_VALUE : lastDispatched.revision);
     }
@@ -271,7 +287,7 @@ public final class WatchHub implements AutoCloseable {
         }
         for (Watcher watcher : matchedWatchers) {
             List<WatchEvent> events = watcher.takeCollected();
-            // Mostly all of them: then the messages share the list too.
+            // If all events match, which is common, share the list as well.
             if (events.size() == node.events.size()) events = node.events;
             enqueue(watcher, events, node);
             toWake.add(watcher.stream);
@@ -315,7 +331,7 @@ public final class WatchHub implements AutoCloseable {
         if (stream.clearParked()) stream.wake();
     }
 
-    // ---- the streams
+    // ---- called by streams ----
 
     long create(WatchStream stream, long watchId, WatchQuery query) {
         long id;
@@ -351,7 +367,7 @@ public final class WatchHub implements AutoCloseable {
         long id = watchId == 0 ? stream.nextFreeId() : watchId;
         Watcher watcher = new Watcher(stream, id, query, range);
         stream.watchers.put(id, watcher);
-        // Before the look at what is published, see published().
+        // Must precede reading the published revision; see onPublished().
         watcherCount++;
         if (lastDispatched == null) history.retainAfter(0);
         EventHistory.Node oldest = history.oldest();
@@ -368,13 +384,16 @@ public final class WatchHub implements AutoCloseable {
         return id;
     }
 
-    /** An empty key stands for the smallest one, which is one zero byte (WA-04). */
+    /**
+     * Returns the range of a query. As in etcd, an empty key means the smallest key, a single zero
+     * byte.
+     */
     private static KeyRange range(WatchQuery query) {
         byte[] key = query.key().length == 0 ? new byte[1] : query.key();
         return KeyRange.of(key, query.rangeEnd());
     }
 
-    /** Null when there is nothing against it. */
+    /** Returns why a watch cannot be created, or null if it can. */
     private static String rejectionReason(
             WatchStream stream, long watchId, WatchQuery query, KeyRange range) {
         if (query.startRevision() < 0) return EtcdError.COMPACTED.message();
@@ -389,7 +408,9 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /**
-     * @param oldest taken before the revision was
+     * Returns the history node of a revision.
+     *
+     * @param oldest must have been obtained before {@code revision}
      */
     private EventHistory.Node findNode(EventHistory.Node oldest, long revision) {
         EventHistory.Node newest = history.newest();
@@ -413,7 +434,7 @@ public final class WatchHub implements AutoCloseable {
         return true;
     }
 
-    /** Takes a watch out of wherever it is, apart from its stream's map. */
+    /** Ends a watcher and removes it from everything except its stream's map. */
     private void end(Watcher watcher) {
         switch (watcher.state) {
             case SYNCED -> synced.remove(watcher);
@@ -448,16 +469,16 @@ public final class WatchHub implements AutoCloseable {
                 stream,
                 revision -> {
                     Watcher watcher = stream.watchers.get(watchId);
-                    boolean toWake =
+                    boolean upToDate =
                             watcher != null
                                     && watcher.state == Watcher.State.SYNCED
                                     && watcher.query.startRevision() <= revision;
-                    return toWake ? new WatchMessage.Progress(watchId, revision) : null;
+                    return upToDate ? new WatchMessage.Progress(watchId, revision) : null;
                 });
     }
 
     private interface ProgressFactory {
-        /** Null when it cannot be told. */
+        /** Returns the notification for a revision, or null if progress cannot be reported. */
         WatchMessage.Progress create(long revision);
     }
 
@@ -466,7 +487,7 @@ public final class WatchHub implements AutoCloseable {
         boolean queued;
         lock.lock();
         try {
-            // All that is published is queued before the message that covers it.
+            // Queue all published events before the notification that covers them.
             dispatchPending(toWake);
             WatchMessage.Progress message =
                     lastDispatched == null ? null : progress.create(lastDispatched.revision);
@@ -498,9 +519,12 @@ public final class WatchHub implements AutoCloseable {
         streamCount = streams.size();
     }
 
-    // ---- the readers
+    // ---- called by consumers ----
 
-    /** Counts what a reader takes. */
+    /**
+     * Counts the events of a message that is being delivered, and loads their previous key-values
+     * if requested.
+     */
     void onDelivered(WatchMessage message) {
         if (message instanceof WatchMessage.Events events) {
             deliveredEvents.add(events.events().size());
@@ -515,7 +539,7 @@ public final class WatchHub implements AutoCloseable {
         });
     }
 
-    /** From then on the store may be somebody else's. */
+    /** Returns whether the hub is closed, after which the store may be closed or reused. */
     boolean isClosed() {
         return closed;
     }
@@ -524,7 +548,7 @@ public final class WatchHub implements AutoCloseable {
         queuedEvents.add(-events);
     }
 
-    /** Gives the watches of a stream that are behind a piece of what they miss. */
+    /** Reads one batch of missed events for the unsynced watchers of a stream. */
     void readHistory(WatchStream stream, ArrayDeque<WatchMessage> output) {
         List<Watcher> unsynced;
         lock.lock();
@@ -539,7 +563,8 @@ public final class WatchHub implements AutoCloseable {
         if (unsynced.isEmpty()) return;
         long sequence = seqLock.sequence();
         HistoryReader.Batch batch = new HistoryReader(store, history, snapshots).read(unsynced);
-        // Read from two states; the reader is woken when there is one again.
+        // The read overlapped a snapshot install. The consumer is woken again when the install
+        // completes.
         if (!seqLock.validate(sequence)) return;
         output.addAll(batch.messages());
         lock.lock();
@@ -561,7 +586,8 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /**
-     * The watch has all up to the end of the piece; if that was dispatched, it joins the others.
+     * Advances a watcher past a batch, and marks it as synced if it has caught up with the
+     * dispatcher.
      */
     private void advance(Watcher watcher, HistoryReader.Batch batch) {
         if (watcher.state != Watcher.State.UNSYNCED) return;

@@ -3,54 +3,58 @@ package io.quorate.engine.state.watch;
 import java.util.List;
 
 /**
- * What a {@link WatchStream} tells, in order. Revisions are the store's when the message was made,
- * and never more than the stream has told: see {@link Progress}.
+ * A message on a {@link WatchStream}. Its revision is the store revision when the message was
+ * created; only {@link Progress} guarantees that all events up to its revision have been delivered.
  */
 public sealed interface WatchMessage {
     /**
-     * A watch was created; comes before everything else about it (WA-03).
+     * A watch was created. This is the first message for the watch.
      *
-     * @param revision the watch sees all later ones, from its start on
+     * @param revision the current revision; the watch receives all later events from its start
+     *     revision onward
      */
     record Created(long watchId, long revision, WatchQuery query) implements WatchMessage {}
 
     /**
-     * A watch was not created.
+     * A watch could not be created.
      *
-     * @param reason as clients expect it in {@code cancel_reason} (WA-06, WA-09, WA-13)
+     * @param reason the text that clients expect in {@code cancel_reason}
      */
     record Rejected(long revision, String reason) implements WatchMessage {}
 
     /**
-     * All events of one revision or of several, in order (WA-19), never a part of one (WA-20).
+     * The events of one or more complete revisions, in order.
      *
-     * @param revision of the store; the events may be older
-     * @param events one or more
+     * @param revision the store revision, which may be later than that of the events
+     * @param events at least one event
      */
     record Events(long watchId, long revision, List<WatchEvent> events, WatchQuery query)
             implements WatchMessage {
-        /** Whether {@link WatchEvent#previousKeyValue} is known and wanted. */
+        /**
+         * Returns whether the watch requested {@link WatchEvent#previousKeyValue}, which is then
+         * available.
+         */
         public boolean prevKv() {
             return query.prevKv();
         }
     }
 
     /**
-     * All events up to and including this revision came before (WA-26), those of one watch, or with
-     * {@link WatchStream#ALL} those of all watches of the stream.
+     * All events up to and including {@code revision} have been delivered, either for one watch or,
+     * with {@link WatchStream#ALL}, for all watches of the stream.
      */
     record Progress(long watchId, long revision) implements WatchMessage {}
 
-    /** A watch ended because it was asked to; comes after everything else about it (WA-27). */
+    /** A watch was canceled on request. This is the last message for the watch. */
     record Canceled(long watchId, long revision) implements WatchMessage {}
 
     /**
-     * A watch ended because events that it had not seen yet were compacted (WA-10).
+     * A watch ended because events that it had not received were compacted.
      *
-     * @param compactRevision the oldest revision that a new watch may start from (WA-11)
+     * @param compactRevision the oldest revision at which a new watch can start
      */
     record Compacted(long watchId, long compactRevision) implements WatchMessage {}
 
-    /** The state closes: nothing more comes on this stream. */
+    /** The state machine was closed. This is the last message on the stream. */
     record Closed() implements WatchMessage {}
 }

@@ -3,19 +3,19 @@ package io.quorate.engine.state.watch;
 import io.quorate.engine.state.model.RangeQuery;
 
 /**
- * What a watch wants to see (WA-02).
+ * The parameters of a watch; the equivalent of etcd's {@code WatchCreateRequest}.
  *
- * @param key first key; empty means the key of one zero byte (WA-04)
- * @param rangeEnd as in {@link RangeQuery#rangeEnd} (WA-05)
- * @param startRevision first revision wanted; 0 for the one after the current; one in the future is
- *     waited for (WA-07, WA-08)
- * @param noPuts leave puts out (WA-14)
- * @param noDeletes leave deletes out (WA-14)
- * @param prevKv tell the value before each event, where it is still known (WA-15)
- * @param progressNotify for the sender of the messages: whether the client wants to hear from time
- *     to time how far a quiet watch is (WA-24)
- * @param fragment for the sender of the messages: whether the client takes a message in parts
- *     (WA-21)
+ * @param key the first key; empty means the key that consists of one zero byte
+ * @param rangeEnd interpreted as in {@link RangeQuery#rangeEnd}
+ * @param startRevision the first revision to deliver, which may be in the future; 0 for the next
+ *     revision
+ * @param noPuts whether to filter out puts
+ * @param noDeletes whether to filter out deletions
+ * @param prevKv whether to include each event's previous key-value, unless it has been compacted
+ * @param progressNotify whether the client wants periodic progress notifications for an idle watch;
+ *     implemented by the stream's consumer
+ * @param fragment whether the client accepts fragmented responses; implemented by the stream's
+ *     consumer
  */
 public record WatchQuery(
         byte[] key,
@@ -28,17 +28,17 @@ public record WatchQuery(
         boolean fragment) {
     private static final byte[] NO_RANGE_END = new byte[0];
 
-    /** All changes of one key from a revision on. */
+    /** Returns a query for all changes to one key from a revision onward. */
     public static WatchQuery key(byte[] key, long startRevision) {
         return range(key, NO_RANGE_END, startRevision);
     }
 
-    /** All changes of a range from a revision on. */
+    /** Returns a query for all changes to a range from a revision onward. */
     public static WatchQuery range(byte[] key, byte[] rangeEnd, long startRevision) {
         return new WatchQuery(key, rangeEnd, startRevision, false, false, false, false, false);
     }
 
-    /** Whether the filters let an event pass. */
+    /** Returns whether an event passes the filters. */
     boolean accepts(WatchEvent event) {
         return event.isDelete() ? !noDeletes : !noPuts;
     }

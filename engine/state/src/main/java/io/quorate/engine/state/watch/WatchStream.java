@@ -2,6 +2,8 @@ package io.quorate.engine.state.watch;
 
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -9,37 +11,39 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Watches that share one ordered sequence of messages, for one reader (WA-01).
+ * A set of watches that share one ordered sequence of messages for a single consumer.
  *
- * <p>The reader calls {@link #next} until it answers null, then waits to be woken. What happens
- * while it reads waits in a queue of bounded size. When that is full, its watches get no more
- * events; later they get from the history what they missed, as fast as the reader asks. So a reader
- * may be as slow as it likes: it misses nothing unless that is compacted, costs a bounded amount of
- * memory, and holds up nobody (WA-33).
+ * <p>The consumer calls {@link #next} until it returns null, and then waits for the stream's
+ * callback. Events are buffered in a bounded queue. When the queue is full, the watchers become
+ * unsynced and later catch up from the history, at the consumer's pace. A slow consumer therefore
+ * uses bounded memory, blocks no other thread, and misses events only if they are compacted.
  *
- * <p>{@link #next} is for one thread at a time; all other methods are for any.
+ * <p>Calls to {@link #next} must be serialized. All other methods are thread-safe.
  */
 public final class WatchStream implements AutoCloseable {
-    /** In {@link WatchMessage.Progress}: all watches of the stream. On the wire it is this too. */
+    /**
+     * The watch ID in a {@link WatchMessage.Progress} that covers all watches of the stream. etcd
+     * uses the same value on the wire.
+     */
     public static final long ALL = -1;
 
-    /** Event bytes that may wait, beyond those of one more revision. */
+    /** Size limit of the queued events. The queue may exceed it by one revision. */
     static final long MAX_QUEUE_BYTES = 1 << 20;
 
-    /** What a message costs beside its events, which messages share. */
+    /** Approximate size of a message, excluding its events, which are shared. */
     private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
     private final WatchHub hub;
     private final Runnable onAvailable;
 
-    /** By id; guarded by the hub's lock, as is all that follows up to the queue. */
+    /** Indexed by watch ID. This and the following three fields are guarded by the hub's lock. */
     final Map<Long, Watcher> watchers = new HashMap<>();
 
     final Set<Watcher> unsynced = new LinkedHashSet<>();
     private long nextId;
     private boolean closed;
 
-    /** Guards the queue; taken after the hub's. */
+    /** Guards the queue and the fields that describe it. Acquired after the hub's lock. */
     private final Object queueLock = new Object();
 
     private ArrayDeque<WatchMessage> queue = new ArrayDeque<>();
@@ -48,12 +52,12 @@ public final class WatchStream implements AutoCloseable {
     private int queuedEvents;
     private boolean hasUnsynced;
 
-    /** How often the queue was taken. */
+    /** Number of times that the consumer has drained the queue. */
     private long drainCount;
 
     private boolean parked = true;
 
-    /** The reader's: what it took from the queue, or read from the history. */
+    /** Messages drained from the queue or read from the history. Confined to the consumer. */
     private ArrayDeque<WatchMessage> drained = new ArrayDeque<>();
 
     private boolean mustReadHistory;
@@ -64,64 +68,66 @@ public final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Creates a watch. {@link WatchMessage.Created} or {@link WatchMessage.Rejected} follows on the
-     * stream.
+     * Creates a watch, and queues either {@link WatchMessage.Created} or {@link
+     * WatchMessage.Rejected}.
      *
-     * @param watchId 0 for any that is free (WA-12); else an id not in use on this stream (WA-13)
-     * @return the id, or {@link #ALL} when it was refused
+     * @param watchId an ID that is not in use on this stream, or 0 to assign one
+     * @return the watch ID, or {@link #ALL} if the watch was rejected
      */
     public long create(long watchId, WatchQuery query) {
         return hub.create(this, watchId, query);
     }
 
-    /** Answers a request for a watch with {@link WatchMessage.Rejected}. */
+    /**
+     * Queues a {@link WatchMessage.Rejected}, for a create request that the caller has rejected.
+     */
     public void reject(String reason) {
         hub.reject(this, reason);
     }
 
     /**
-     * Ends a watch. {@link WatchMessage.Canceled} follows on the stream, after what it was given
-     * before.
+     * Cancels a watch, and queues {@link WatchMessage.Canceled} after its pending events.
      *
-     * @return false when there is none with this id; then nothing follows
+     * @return false if there is no watch with this ID, in which case nothing is queued
      */
     public boolean cancel(long watchId) {
         return hub.cancel(this, watchId);
     }
 
     /**
-     * Asks how far all watches of the stream are (WA-25). {@link WatchMessage.Progress} with {@link
-     * #ALL} follows if each of them is told of changes as they happen and has reached its start.
+     * Queues a {@link WatchMessage.Progress} for {@link #ALL} watches, provided that all of them
+     * are synced and have reached their start revision.
      *
-     * @return whether it follows
+     * @return whether a notification was queued
      */
     public boolean requestProgress() {
         return hub.progress(this);
     }
 
-    /** As {@link #requestProgress()} for one watch (WA-24). */
+    /** Like {@link #requestProgress()}, for one watch. */
     public boolean requestProgress(long watchId) {
         return hub.progress(this, watchId);
     }
 
     /**
-     * The next message, or null when there is none now: then the stream's {@code wake} is called
-     * when there is one, once. Never waits for writers, but may read the store.
+     * Returns the next message, or null if none is available. After a null, the stream's callback
+     * is invoked once when a message becomes available. Does not wait for new events, but may read
+     * from the store.
      *
-     * @throws StorageException when history cannot be read
+     * @throws StorageException if the history cannot be read
      */
     public WatchMessage next() {
         try {
             return nextOrNull();
         } catch (StorageException e) {
             if (!hub.isClosed() && !(e instanceof StorageException.ClosedException)) throw e;
-            // The state closed while its store was read, which may be that of another state now;
-            // the message that says so is on its way.
+            // The state machine was closed during the read, and its store may have been reused. The
+            // Closed message is about to be queued anyway.
             return new WatchMessage.Closed();
         }
     }
 
-    private WatchMessage nextOrNull() {
+    private @Nullable WatchMessage nextOrNull() {
         while (true) {
             WatchMessage message = drained.poll();
             if (message != null) {
@@ -137,7 +143,7 @@ public final class WatchStream implements AutoCloseable {
         }
     }
 
-    /** False when there is nothing to do. */
+    /** Drains the queue. Returns false if there is nothing to deliver and no history to read. */
     private boolean drainQueue() {
         synchronized (queueLock) {
             ArrayDeque<WatchMessage> empty = drained;
@@ -154,20 +160,23 @@ public final class WatchStream implements AutoCloseable {
         }
     }
 
-    /** Messages that wait; a reader of requests may use it to hold the next ones back. */
+    /**
+     * Returns the number of queued messages, which callers can use to apply backpressure to new
+     * requests.
+     */
     public int backlog() {
         synchronized (queueLock) {
             return queue.size();
         }
     }
 
-    /** Ends all watches; nothing more is told. A second call does nothing. */
+    /** Ends all watches and discards the queued messages. Idempotent. */
     @Override
     public void close() {
         hub.close(this);
     }
 
-    /** Under the hub's lock: queues events unless too much waits already. */
+    /** Queues events, unless the queue is full. The caller must hold the hub's lock. */
     boolean offer(WatchMessage.Events message, EventHistory.Node node) {
         synchronized (queueLock) {
             if (queuedBytes >= MAX_QUEUE_BYTES) return false;
@@ -180,7 +189,9 @@ public final class WatchStream implements AutoCloseable {
         }
     }
 
-    /** Under the hub's lock: queues an answer, whatever waits. */
+    /**
+     * Queues a control message, regardless of the size limit. The caller must hold the hub's lock.
+     */
     void enqueueControl(WatchMessage message) {
         synchronized (queueLock) {
             queue.add(message);
@@ -188,9 +199,9 @@ public final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Under the hub's lock: a watch fell behind, so the reader has history to read.
+     * Records that a watcher became unsynced. The caller must hold the hub's lock.
      *
-     * @return see {@link #canReadHistory}
+     * @return the value to pass to {@link #canReadHistory}
      */
     long onUnsynced() {
         synchronized (queueLock) {
@@ -199,7 +210,7 @@ public final class WatchStream implements AutoCloseable {
         }
     }
 
-    /** Under the hub's lock: no watch is behind any more. */
+    /** Records that no watcher is unsynced. The caller must hold the hub's lock. */
     void onAllSynced() {
         synchronized (queueLock) {
             hasUnsynced = false;
@@ -207,10 +218,10 @@ public final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Whether the reader has taken from the queue all that was told to a watch before it fell
-     * behind. Until then what it missed must not overtake that.
+     * Returns whether the consumer has drained all messages that were queued before a watcher
+     * became unsynced. Until then, events from the history would overtake them.
      *
-     * @param unsyncedAt the answer of {@link #onUnsynced}
+     * @param unsyncedAt the result of {@link #onUnsynced}
      */
     boolean canReadHistory(long unsyncedAt) {
         synchronized (queueLock) {
@@ -218,7 +229,10 @@ public final class WatchStream implements AutoCloseable {
         }
     }
 
-    /** Whether the reader sleeps and has to be woken, which the caller does without any lock. */
+    /**
+     * Marks the consumer as active, and returns whether it was parked. If so, the caller must wake
+     * it while holding no lock.
+     */
     boolean clearParked() {
         synchronized (queueLock) {
             boolean wasParked = parked;
@@ -240,7 +254,7 @@ public final class WatchStream implements AutoCloseable {
         return nextId++;
     }
 
-    /** Under the hub's lock; what still waits is dropped. */
+    /** Closes the stream and discards the queued messages. The caller must hold the hub's lock. */
     void markClosed() {
         closed = true;
         unsynced.clear();

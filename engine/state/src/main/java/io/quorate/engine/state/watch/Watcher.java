@@ -2,23 +2,25 @@ package io.quorate.engine.state.watch;
 
 import io.quorate.engine.state.index.KeyRange;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One watch. Its state is guarded by the lock of the {@link WatchHub}:
+ * The state of one watch. Transitions are guarded by the lock of the {@link WatchHub}:
  *
  * <pre>
- *   create -> SYNCED     starts after the current revision
- *          -> UNSYNCED   starts at or before it
- *   SYNCED -> UNSYNCED   the queue of its stream is full
- *   UNSYNCED -> SYNCED   history has been read up to what was dispatched
- *   UNSYNCED -> ENDED    history that it needs is compacted
- *   any -> ENDED         canceled, or the stream closed
+ * new      -&gt; SYNCED     it starts after the current revision
+ * new      -&gt; UNSYNCED   it starts at or before the current revision
+ * SYNCED   -&gt; UNSYNCED   its stream's queue is full, or a snapshot is installed
+ * UNSYNCED -&gt; SYNCED     it has caught up with the dispatcher
+ * UNSYNCED -&gt; ENDED      revisions that it needs are compacted
+ * any      -&gt; ENDED      it is canceled, or its stream is closed
  * </pre>
  *
- * What else changes belongs to the dispatcher while SYNCED, to the reader of the stream while
- * UNSYNCED.
+ * <p>The other mutable fields belong to the dispatcher while the watcher is SYNCED, and to the
+ * stream's consumer while it is UNSYNCED.
  */
 final class Watcher {
     enum State {
@@ -33,17 +35,20 @@ final class Watcher {
     final KeyRange range;
     State state;
 
-    /** The first revision that it has not been given. */
+    /** The first revision that has not been queued or delivered. */
     long nextRevision;
 
-    /** When it fell behind, see {@link WatchStream#canReadHistory}. */
+    /**
+     * The stream's drain count when this watcher became unsynced; see {@link
+     * WatchStream#canReadHistory}.
+     */
     long unsyncedAt;
 
-    /** Its place in the bucket of the one {@link WatcherIndex} that it is in. */
+    /** The position in its bucket. A watcher is in at most one {@link WatcherIndex} at a time. */
     int slot;
 
-    /** Its events of what is being dispatched or read; null between. */
-    private List<WatchEvent> collected;
+    /** The matching events of the current dispatch or history read; otherwise null. */
+    private @Nullable List<WatchEvent> collected;
 
     Watcher(WatchStream stream, long id, WatchQuery query, KeyRange range) {
         this.stream = stream;
@@ -56,9 +61,7 @@ final class Watcher {
         return event.revision() >= nextRevision && query.accepts(event);
     }
 
-    /**
-     * @return whether it is the first since {@link #takeCollected()}
-     */
+    /** Collects an event, and returns whether it is the first since {@link #takeCollected()}. */
     boolean collect(WatchEvent event) {
         boolean first = collected == null;
         if (first) collected = new ArrayList<>(4);

@@ -2,6 +2,8 @@ package io.quorate.engine.state.watch;
 
 import io.quorate.engine.state.index.KeyRange;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,23 +11,21 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Watches by what they watch. Finding those of a key costs O(1) for the watches of that one key,
- * O(log n) and more for each hit for those of ranges, and allocates nothing.
+ * Indexes watchers by key or range. Looking up a key allocates nothing, and takes O(1) for
+ * single-key watchers and O(log n) per match for range watchers. Not thread-safe.
  *
- * <p>Ranges are in a treap ordered by where they begin, where each node knows the furthest end
- * below it: a part that ends before the key is passed over whole. Watches of the same key or range
- * share a bucket.
- *
- * <p>Not thread-safe.
+ * <p>Ranges are stored in an interval tree: a treap ordered by start key, in which each node
+ * records the largest end in its subtree, so that subtrees that end before a key are skipped.
+ * Watchers of the same key or range share a bucket.
  */
 final class WatcherIndex {
     private final Map<Key, Bucket> keys = new HashMap<>();
 
-    /** Looks keys up; only {@link #keys} needs those that stay. */
+    /** A reusable lookup key, which avoids allocation. It is never stored in {@link #keys}. */
     private final Key probe = new Key(new byte[0]);
 
     private final SplittableRandom priorities = new SplittableRandom(1);
-    private Node root;
+    private @Nullable Node root;
     private int size;
 
     int size() {
@@ -52,7 +52,7 @@ final class WatcherIndex {
         node.bucket.add(watcher);
     }
 
-    /** The watcher must be in here. */
+    /** Removes a watcher, which must be present. */
     void remove(Watcher watcher) {
         size--;
         if (watcher.range.single()) {
@@ -66,7 +66,10 @@ final class WatcherIndex {
         if (node.bucket.size == 0) root = delete(root, watcher.range);
     }
 
-    /** Shows all watches of a key, in no order. The visitor must not change this index. */
+    /**
+     * Visits all watchers whose range contains a key, in no particular order. The visitor must not
+     * modify this index.
+     */
     void visit(byte[] key, Consumer<Watcher> visitor) {
         Bucket exact = keys.get(probe.set(key));
         if (exact != null) exact.forEach(visitor);
@@ -81,7 +84,7 @@ final class WatcherIndex {
         if (node.right != null) stab(node.right, key, visitor);
     }
 
-    private static boolean endsAfter(byte[] end, byte[] key) {
+    private static boolean endsAfter(byte @Nullable [] end, byte[] key) {
         return end == null || Arrays.compareUnsigned(end, key) > 0;
     }
 
@@ -95,7 +98,7 @@ final class WatcherIndex {
         return null;
     }
 
-    private static Node insert(Node subtree, Node node) {
+    private static Node insert(@Nullable Node subtree, Node node) {
         if (subtree == null) return node;
         if (compare(node.range, subtree.range) < 0) {
             subtree.left = insert(subtree.left, node);
@@ -115,7 +118,7 @@ final class WatcherIndex {
         return subtree.update();
     }
 
-    private static Node merge(Node left, Node right) {
+    private static Node merge(@Nullable Node left, @Nullable Node right) {
         if (left == null) return right;
         if (right == null) return left;
         if (left.priority > right.priority) {
@@ -147,13 +150,13 @@ final class WatcherIndex {
         return comparison != 0 ? comparison : compareEnds(a.to(), b.to());
     }
 
-    /** Null is the end of all keys. */
-    private static int compareEnds(byte[] a, byte[] b) {
+    /** Compares two range ends, treating null as unbounded. */
+    private static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
         if (a == null || b == null) return a == b ? 0 : a == null ? 1 : -1;
         return Arrays.compareUnsigned(a, b);
     }
 
-    /** A key with its hash. Changes only as a probe. */
+    /** A key with its cached hash code. Only the probe instance is ever mutated. */
     private static final class Key {
         private byte[] bytes;
         private int hash;
@@ -179,7 +182,7 @@ final class WatcherIndex {
         }
     }
 
-    /** The watches of one key or range; each knows its slot, so none is searched for. */
+    /** The watchers of one key or range. Each stores its own slot, so removal is O(1). */
     private static final class Bucket {
         private Watcher[] watchers = new Watcher[1];
         private int size;
@@ -206,10 +209,10 @@ final class WatcherIndex {
         final KeyRange range;
         final int priority;
         final Bucket bucket = new Bucket();
-        Node left;
-        Node right;
+        @Nullable Node left;
+        @Nullable Node right;
 
-        /** The largest end of the ranges here and below; null for no end. */
+        /** The largest range end in this subtree, or null if unbounded. */
         byte[] maxEnd;
 
         Node(KeyRange range, int priority) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import java.util.HexFormat;
 import java.util.List;
 
-/** What the cluster refuses under an alarm, and what goes on. */
+/** Tests alarms and the commands that they block, quota costs, and the downgrade state. */
 class AlarmStoreTest {
     private static final Alarm NOSPACE = new Alarm(6, Alarm.NOSPACE);
     private static final Alarm CORRUPT = new Alarm(-5, Alarm.CORRUPT);

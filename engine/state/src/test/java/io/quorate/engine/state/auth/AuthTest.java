@@ -32,7 +32,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/** Users, roles, and who may do what. */
+/** Tests user and role management, and permission checks. */
 class AuthTest {
     private static final String HASH = "aGFzaA==";
     private static final byte[] NONE = {};
@@ -77,7 +77,10 @@ class AuthTest {
                 role, Optional.of(new Permission(type, bytes(key), end)));
     }
 
-    /** Auth on, with root and a user of another name with one role of that name. */
+    /**
+     * Enables auth with root and a second user, who has a role of the same name. Returns that user
+     * as a caller.
+     */
     private Caller enableAuthWithUser(String name, AuthCommand... setup) {
         apply(user("root"));
         apply(new AuthCommand.UserGrantRole("root", "root"));
@@ -101,7 +104,7 @@ class AuthTest {
         return Requests.put(key, "v");
     }
 
-    // ---- users and roles
+    // ---- users and roles ----
 
     @Test
     void rejectsGrantThatMakesRoleRecordTooLarge() {
@@ -172,15 +175,21 @@ class AuthTest {
 
         long before = fixture.state.auth().revision();
         apply(new AuthCommand.UserGrantRole("u", "r"));
-        assertEquals(before, fixture.state.auth().revision(), "granted twice is no change");
+        assertEquals(
+                before,
+                fixture.state.auth().revision(),
+                "a repeated grant must not change the auth revision");
 
         apply(new AuthCommand.UserRevokeRole("u", "q"));
         assertRejected(EtcdError.ROLE_NOT_GRANTED, new AuthCommand.UserRevokeRole("u", "q"));
         apply(new AuthCommand.RoleDelete("r"));
-        assertEquals(List.of(), names(new AuthCommand.UserGet("u")), "of all users");
+        assertEquals(
+                List.of(),
+                names(new AuthCommand.UserGet("u")),
+                "a deleted role must be revoked from all users");
         assertRejected(EtcdError.ROLE_NOT_FOUND, new AuthCommand.RoleGet("r"));
         assertRejected(EtcdError.ROLE_NOT_FOUND, new AuthCommand.RoleDelete("r"));
-        // The role root need not be there to be given.
+        // The role root can be granted even if it does not exist.
         apply(new AuthCommand.UserGrantRole("u", "root"));
         assertEquals(List.of("root"), names(new AuthCommand.UserGet("u")));
     }
@@ -220,7 +229,7 @@ class AuthTest {
                 new AuthCommand.RoleRevokePermission("x", bytes("a"), bytes("c")));
     }
 
-    // ---- on and off
+    // ---- enabling and disabling ----
 
     @Test
     @Tag("AU-01")
@@ -291,7 +300,7 @@ class AuthTest {
         assertEquals(error, thrown.error());
     }
 
-    // ---- who may
+    // ---- permission checks ----
 
     @Test
     @Tag("SE-107")
@@ -419,7 +428,7 @@ class AuthTest {
         Command.Op denied = new Command.PutOp(put("b"));
         Command.Txn inner = Requests.txn(List.of(), List.of(), List.of(denied));
         applyAs(user, Requests.txn(List.of(), List.of(allowed), List.of()));
-        // The branch that is not taken counts too.
+        // The branch that is not taken is checked too.
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
                 Requests.txn(List.of(), List.of(allowed), List.of(denied)),
@@ -460,7 +469,7 @@ class AuthTest {
                 user);
         assertRejected(EtcdError.PERMISSION_DENIED, new Command.LeaseRevoke(5), user);
         assertRejected(EtcdError.USER_EMPTY, new Command.LeaseRevoke(5), Caller.ANONYMOUS);
-        // The server ends leases as root, whatever has changed since it asked.
+        // The server expires leases as root, which must work even with a stale auth revision.
         apply(user("v"));
         applyAs(root, new Command.LeaseRevoke(5));
         assertEquals("", fixture.content(0));
@@ -480,7 +489,7 @@ class AuthTest {
                         .error());
     }
 
-    // ---- what is kept
+    // ---- persistence ----
 
     @Test
     @Tag("SE-109")
@@ -530,7 +539,7 @@ class AuthTest {
     void rejectsRecordsWithUnknownOrMalformedFields() {
         HexFormat hex = HexFormat.of();
         User user = AuthRecordCodec.decodeUser(hex.parseHex("0a0175"));
-        assertFalse(user.hasOptions(), "as old etcds wrote it");
+        assertFalse(user.hasOptions(), "old etcd versions wrote no options");
         assertArrayEquals(hex.parseHex("0a0175"), AuthRecordCodec.encode(user));
         for (String record : List.of("0a0275", "2a0175", "0801", "0a", "ff", "22021001")) {
             assertThrows(

@@ -30,7 +30,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What is refused before anything is proposed. */
+/** Tests the validation of requests before they are proposed. */
 class RequestValidatorTest {
     private static final List<Command.Op> NO_OPS = List.of();
 
@@ -188,7 +188,7 @@ class RequestValidatorTest {
                 txnOf(op(delete("a", "c")), op(delete("b", "d")), op(delete("b"))), 128);
     }
 
-    /** The rules once more, with lists that are looked through. */
+    /** Compares the validator with a naive list-based implementation of the same rules. */
     @Test
     @Tag("TX-05")
     void duplicateDetectionMatchesReference() {
@@ -205,7 +205,10 @@ class RequestValidatorTest {
                     actual,
                     () -> "-Dquorate.state.seed=" + seed + " " + DeepToString.of(txn));
         }
-        assertEquals(true, rejections > 1000 && rejections < 19_000, "refused " + rejections);
+        assertEquals(
+                true,
+                rejections > 1000 && rejections < 19_000,
+                rejections + " transactions were rejected");
     }
 
     private static boolean isRejected(Command.Txn txn) {

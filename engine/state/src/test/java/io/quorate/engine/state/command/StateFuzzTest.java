@@ -35,13 +35,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Fuzz target for the records of all keyspaces, as a snapshot or a data directory has them. */
+/** Fuzz target for the records of all keyspaces, as found in a snapshot or a data directory. */
 class StateFuzzTest {
     private static final byte[] KEY = {'k'};
     private static final byte[] NONE = {};
     private static final byte[] ZERO = {0};
 
-    /** Each part is a record: the position of its keyspace, the key's length, key and value. */
+    /**
+     * Each part of the input is a record: the index of its keyspace, the key length, the key and
+     * the value.
+     */
     @FuzzTarget(rejects = StorageException.CorruptionException.class, saveGenerated = false)
     void records(byte[] input) {
         var batch = new WriteBatch();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The keys of the v2 API as a part of the state. */
+/** Tests the v2 store as part of the state machine. */
 class V2StoreStateTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
 

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.function.Function;
 
-/** The sort of many entries against the library's, which compares key by key. */
+/** Compares the sorter with {@link Arrays#sort}. */
 class IndexEntrySorterTest {
     private static IndexEntry[] entries(long seed, int count, Function<Random, byte[]> key) {
         Random random = new Random(seed);
@@ -46,11 +46,13 @@ class IndexEntrySorterTest {
 
     @Test
     void sortIsStableForEqualKeys() {
-        assertSorted(1, 10_000, random -> Requests.bytes("the only one"));
-        assertSorted(2, 10_000, random -> Requests.bytes("one of " + random.nextInt(20)));
+        assertSorted(1, 10_000, random -> Requests.bytes("same key"));
+        assertSorted(2, 10_000, random -> Requests.bytes("key " + random.nextInt(20)));
     }
 
-    /** Signed bytes, keys that are the beginning of others, and keys that end in zeros. */
+    /**
+     * Covers negative bytes, keys that are prefixes of other keys, and keys with trailing zeros.
+     */
     @Test
     void sortsShortKeysFromSmallAlphabet() {
         for (long seed = 0; seed < 20; seed++) {

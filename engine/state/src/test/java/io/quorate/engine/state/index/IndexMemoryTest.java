@@ -19,9 +19,9 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * What the index takes in the heap, as README.md tells: tens of millions of keys must fit in a few
- * GiB. Counted from the fields as HotSpot lays them out below 32 GiB of heap: 12 bytes of header, 4
- * for a reference, objects in steps of 8.
+ * Verifies the heap usage of the index that the README states; tens of millions of keys must fit in
+ * a few GiB. Sizes are computed for HotSpot's layout with compressed oops: a 12-byte header, 4-byte
+ * references and 8-byte alignment.
  */
 class IndexMemoryTest {
     private static final int KEYS = 50_000;
@@ -54,10 +54,10 @@ class IndexMemoryTest {
 
     private static void assertBytesPerKeyBelow(int limit, KeyIndex index) {
         double bytesPerKey = (double) retainedSize(index.root()) / KEYS;
-        assertTrue(bytesPerKey < limit, bytesPerKey + " bytes for a key");
+        assertTrue(bytesPerKey < limit, bytesPerKey + " bytes per key");
     }
 
-    /** The bytes of all that a node leads to, without the keys. */
+    /** Returns the size of all objects reachable from {@code root}, excluding the keys. */
     private static long retainedSize(Object root) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         ArrayDeque<Object> pending = new ArrayDeque<>(List.of(root));
@@ -92,7 +92,7 @@ class IndexMemoryTest {
     private static int size(Class<?> type) {
         if (type == long.class) return 8;
         if (type == int.class || !type.isPrimitive()) return 4;
-        throw new IllegalArgumentException("not in the index so far: " + type);
+        throw new IllegalArgumentException("unsupported field type: " + type);
     }
 
     private static List<Field> fields(Class<?> type) {

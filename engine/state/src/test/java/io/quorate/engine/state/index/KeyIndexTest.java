@@ -16,7 +16,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** The tree against a TreeMap, and published trees against what was published. */
+/** Compares the index with a {@link TreeMap}, and verifies that frozen trees never change. */
 class KeyIndexTest {
     private static final HexFormat HEX = HexFormat.of();
 
@@ -39,7 +39,7 @@ class KeyIndexTest {
         List<Frozen> frozen = new ArrayList<>();
         for (int phase = 0; phase < 12; phase++) {
             if (phase % 5 == 4) index = bulkLoad();
-            // Grows and shrinks, so that nodes split, merge and vanish.
+            // Alternate between growing and shrinking, so that nodes are split, merged and removed.
             int putPercent = phase % 3 == 2 ? 15 : 70;
             for (int i = 0; i < 6000; i++) {
                 if (random.nextInt(100) < putPercent) {
@@ -55,7 +55,7 @@ class KeyIndexTest {
         for (Frozen snapshot : frozen) assertMatches(snapshot, random);
     }
 
-    /** The same keys as after a start. */
+    /** Returns a bulk-loaded index with the same keys, as after a restart. */
     private KeyIndex bulkLoad() {
         return KeyIndex.of(model.values().toArray(IndexEntry[]::new), model.size());
     }
@@ -66,7 +66,10 @@ class KeyIndexTest {
         return new Frozen(index.freeze(), copy);
     }
 
-    /** Numbers under two prefixes; and keys that begin alike for long, end early or hold zeros. */
+    /**
+     * Returns numeric keys under two prefixes, or keys that have long common prefixes, are short,
+     * or contain zeros.
+     */
     private static byte[] key(Random random, int phase) {
         if (phase % 4 == 3) {
             byte[] key = new byte[random.nextInt(14)];

@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Leases in the state: what a grant, a put and a revoke make of it. */
+/** Tests how grants, puts, checkpoints and revocations change the lease state. */
 class LeaseTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -77,7 +77,7 @@ class LeaseTest {
         assertEquals("a=v b=v b0=stays c=v", fixture.content(5));
         assertEquals(Optional.empty(), fixture.state.lease(7));
         fixture.commit();
-        // The tombstones have the sub revisions of the keys' order.
+        // Sub revisions are assigned in key order.
         try (ReadView view = fixture.store.view()) {
             for (int sub = 0; sub < 3; sub++) {
                 byte[] record = view.get(Keyspaces.KEY, RevisionKey.of(6, sub, true));
@@ -131,7 +131,7 @@ class LeaseTest {
                 EtcdError.LEASE_NOT_FOUND,
                 txn(List.of(), List.of(op(put("x", "1")), op(leased("y", 9))), List.of()));
         assertEquals("a", keys(7));
-        // Moved away and deleted by the same transaction.
+        // Deleting a key in a transaction detaches it.
         fixture.txn(
                 txn(List.of(), List.of(op(Requests.delete("a")), op(put("b", "1"))), List.of()));
         assertEquals("", keys(7));
@@ -195,7 +195,7 @@ class LeaseTest {
                 () -> LeaseCodec.decode(LeaseCodec.key(1), otherLease));
     }
 
-    /** How long it takes is for the log of the test; that it is one revision is asserted. */
+    /** The duration is only logged; the test asserts that a single revision is used. */
     @Test
     @Tag("T27")
     void revokesLeaseWithManyKeysInOneRevision() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Optional;
 
-/** Members and the cluster version, beside the keys. */
+/** Tests membership changes, the cluster version and their stored formats. */
 class MembershipTest {
     private static final Member FIRST =
             new Member(0x8e9e05c52164694dL, "", List.of("http://a:2380"), List.of(), false);

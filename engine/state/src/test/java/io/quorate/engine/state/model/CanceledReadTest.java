@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Reads for callers that go away. */
+/** Tests the cancellation of reads. */
 class CanceledReadTest {
     private static final int KEYS = 100;
 

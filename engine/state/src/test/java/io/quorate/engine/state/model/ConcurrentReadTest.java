@@ -33,9 +33,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Readers at current and past revisions while one thread writes, commits and compacts. Every write
- * gives all keys of a row of ten the same value in one transaction, or deletes them all, so a
- * reader that sees two values, or some of the keys, has seen half a transaction.
+ * Reads at current and past revisions while one thread writes, commits and compacts. Each write
+ * either sets ten keys to the same value or deletes them all, in one transaction. A reader that
+ * sees different values, or only some of the keys, has seen a partial transaction.
  */
 class ConcurrentReadTest {
     private static final int WRITES = Integer.getInteger("quorate.state.writes", 6000);
@@ -44,7 +44,7 @@ class ConcurrentReadTest {
 
     private final FakeStateStore store = new FakeStateStore();
 
-    /** Nothing committed stays cached, so that readers need the store all the time. */
+    /** Caching is disabled, so that readers always use the store. */
     private final StateMachine state = StateMachine.open(store, new StateOptions(0, 0));
 
     private volatile boolean finished;
@@ -98,7 +98,7 @@ class ConcurrentReadTest {
         long last = 0;
         while (!finished) {
             long currentRevision = state.revision();
-            assertTrue(currentRevision >= last, "the revision went back");
+            assertTrue(currentRevision >= last, "the revision decreased");
             last = currentRevision;
             long requestedRevision =
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(10));
@@ -111,8 +111,10 @@ class ConcurrentReadTest {
                 }
             } catch (EtcdException e) {
                 assertEquals(EtcdError.COMPACTED, e.error());
-                assertTrue(requestedRevision > 0, "a read of the current revision was refused");
-                assertTrue(requestedRevision < state.compactRevision(), "refused too early");
+                assertTrue(requestedRevision > 0, "a read at the current revision was rejected");
+                assertTrue(
+                        requestedRevision < state.compactRevision(),
+                        "a revision that is not compacted was rejected");
             }
         }
         return null;
@@ -137,7 +139,7 @@ class ConcurrentReadTest {
         }
     }
 
-    /** The same revision in both ranges of one transaction. */
+    /** Verifies that both ranges of a transaction see the same revision. */
     private void readInTxn(long requestedRevision) {
         Command.Op rangeOp = op(range("k", "l").at(requestedRevision).build());
         Command.Op getOp = op(get("k3").at(requestedRevision).build());
@@ -167,7 +169,7 @@ class ConcurrentReadTest {
         assertTrue(limited == 0 || limited == KEYS, "counted " + limited);
     }
 
-    /** Twice the same pair of revisions gives twice the same hash. */
+    /** Verifies that the same hash revision and compact revision give the same hash. */
     private void hash(long requestedRevision) {
         KvHash first = state.hashKv(requestedRevision);
         if (requestedRevision == 0) return;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** What compaction refuses, removes and leaves. */
+/** Tests which compactions are rejected, and which records a compaction deletes and keeps. */
 class CompactorTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -150,7 +150,8 @@ class CompactorTest {
     @Test
     @Tag("T8")
     void recoveredRevisionIsAtLeastCompactRevision() {
-        // As older releases leave it: the newest row was a tombstone and went with the compaction.
+        // The state that older etcd releases leave: the newest record was a tombstone, and the
+        // compaction deleted it.
         WriteBatch batch = new WriteBatch();
         byte[] record = KeyValueCodec.encode(new byte[] {'a'}, 2, 2, 1, new byte[] {'1'}, 0);
         batch.put(Keyspaces.KEY, RevisionKey.of(2, 0, false), record);
@@ -268,6 +269,6 @@ class CompactorTest {
             fixture.state.compactStep(1000);
             fixture.commit();
         }
-        assertTrue(steps >= 5, "hashed within " + steps + " steps");
+        assertTrue(steps >= 5, "finished in only " + steps + " steps");
     }
 }

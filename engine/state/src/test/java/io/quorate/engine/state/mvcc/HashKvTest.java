@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** The numbers are those that etcd 3.7.3 gave for the same commands. */
+/** Tests HashKV. The expected hashes are those that etcd 3.7.3 returned for the same commands. */
 class HashKvTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -122,7 +122,7 @@ class HashKvTest {
                 fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
     }
 
-    /** What the unfinished one left behind would be in the hash of this member alone. */
+    /** The records that the unfinished compaction left would affect only this member's hash. */
     @Test
     @Tag("SE-67")
     void compactionDuringUnfinishedCompactionHasNoHash() {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Put, get, delete and what they answer. */
+/** Tests put, range and delete operations and their results. */
 class KvOperationsTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
 

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import java.util.Arrays;
 import java.util.List;
 
-/** Transactions: which branch, what is seen inside, what is left after. */
+/** Tests transactions: branch selection, visibility of their own writes, and atomicity. */
 class TransactionTest {
     private static final List<Command.Op> NO_OPS = List.of();
 
@@ -291,7 +291,7 @@ class TransactionTest {
         assertEquals(List.of(0L, 1L), subRevisions());
     }
 
-    /** Sub revisions of all rows, in order. */
+    /** Returns the sub revisions of all records, in order. */
     private List<Long> subRevisions() {
         try (var view = fixture.store.view();
                 var cursor = view.cursor(Keyspaces.KEY, null, null, false)) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** Rows and their keys, byte for byte. */
+/** Tests the exact byte format of MVCC records and their keys. */
 class KeyValueCodecTest {
     private static byte[] hex(String text) {
         return HexFormat.of().parseHex(text.replace(" ", ""));
@@ -52,7 +52,7 @@ class KeyValueCodecTest {
         }
     }
 
-    /** As a start reads rows: with 128 bytes from the beginning and 16 from the end. */
+    /** Reads records as the index loader does, from their first 128 and last 16 bytes. */
     @Test
     void prefixAndSuffixYieldAllFieldsExceptValue() {
         long[] numbers = {1, 300, Integer.MAX_VALUE, Long.MAX_VALUE};
@@ -65,7 +65,9 @@ class KeyValueCodecTest {
                     long lease = number == 1 ? 0 : -number;
                     byte[] record = KeyValueCodec.encode(key, number, number, number, value, lease);
                     boolean parsed = assertSameFields(record);
-                    if (keyLength <= 60 && valueLength >= 100) assertTrue(parsed, "reads it all");
+                    if (keyLength <= 60 && valueLength >= 100) {
+                        assertTrue(parsed, "the whole record was needed");
+                    }
                 }
             }
         }

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A stream whose messages can be read as short texts. */
+/** A watch stream for tests that formats its messages as short strings. */
 final class WatchClient implements AutoCloseable {
     final WatchStream stream;
     private int wakeups;
@@ -28,7 +28,7 @@ final class WatchClient implements AutoCloseable {
         return stream.create(0, WatchQuery.range(bytes(key), bytes(end), start));
     }
 
-    /** How often the reader was woken since the last call. */
+    /** Returns the number of wakeups since the last call. */
     int takeWakeupCount() {
         int count = wakeups;
         wakeups = 0;
@@ -41,7 +41,9 @@ final class WatchClient implements AutoCloseable {
         return messages;
     }
 
-    /** All that is there to read, such as {@code created 0 @1 | 0 @2: put a=1 2}. */
+    /**
+     * Drains and formats all available messages, such as {@code created 0 @1 | 0 @2: put a=1 2}.
+     */
     String read() {
         return drain().stream().map(WatchClient::format).collect(Collectors.joining(" | "));
     }
@@ -51,7 +53,7 @@ final class WatchClient implements AutoCloseable {
             case WatchMessage.Created(var id, var revision, var query) ->
                     "created " + id + " @" + revision;
             case WatchMessage.Rejected(var revision, var reason) ->
-                    "refused @" + revision + " " + reason;
+                    "rejected @" + revision + " " + reason;
             case WatchMessage.Events events ->
                     events.watchId()
                             + " @"

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/** Which thread hands events to watches. The dispatcher runs only when a test lets it. */
+/** Tests which thread dispatches watch events. Dispatcher tasks run only when a test runs them. */
 class WatchDispatchTest {
     private final Queue<Runnable> dispatcher = new ArrayDeque<>();
     private final StateMachine state =

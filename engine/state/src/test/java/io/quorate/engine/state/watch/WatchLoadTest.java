@@ -48,11 +48,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Watches while one thread writes, compacts, crashes and goes on: keys and ranges, filters, starts
- * in the past and in the future, readers that stop for hundreds of revisions. What each of them saw
- * is judged by {@link WatchValidator}. A failure prints its seed; {@code -Dquorate.state.seed=N}
- * makes the same choices again (threads run as they like), {@code -Dquorate.state.writes=N} makes
- * it longer.
+ * Stress test for watches while one thread writes, compacts, crashes and recovers. It covers keys
+ * and ranges, filters, past and future start revisions, and consumers that stall for hundreds of
+ * revisions. {@link WatchValidator} verifies what each consumer received.
+ *
+ * <p>A failure prints its seed. {@code -Dquorate.state.seed=N} repeats the random choices, though
+ * not the thread schedule, and {@code -Dquorate.state.writes=N} makes the run longer.
  */
 class WatchLoadTest {
     private static final int WRITES = Integer.getInteger("quorate.state.writes", 6000);
@@ -68,10 +69,10 @@ class WatchLoadTest {
     private TestBackend backend;
     private StateStore store;
 
-    /** All commands, that of index 1 first: what the store lost in a crash is applied again. */
+    /** All commands, starting at index 1, for replay after a crash. */
     private final List<Command> log = new ArrayList<>();
 
-    /** Guarded by this: the state that runs, null while it is being recovered. */
+    /** The running state machine, or null during recovery. Guarded by this. */
     private StateMachine state;
 
     /** Guarded by this. */
@@ -129,7 +130,7 @@ class WatchLoadTest {
             watches += reader.watched.size();
             assertEquals(List.of(), validator.check(reader.watched, written));
         }
-        assertTrue(watches >= 2 * READERS, "no watch was made again");
+        assertTrue(watches >= 2 * READERS, "too few watches were re-created");
         assertEquals(0, state.watches().pendingEventCount());
         state.close();
         store.close();
@@ -160,8 +161,8 @@ class WatchLoadTest {
         return finished;
     }
 
-    /** Waits for a state to run other than one that is closed. */
-    private synchronized StateMachine switchState(StateMachine closed) throws InterruptedException {
+    /** Waits until a state machine other than {@code closed} is running. */
+    private synchronized StateMachine awaitState(StateMachine closed) throws InterruptedException {
         while (state == null || state == closed) wait();
         return state;
     }
@@ -170,7 +171,7 @@ class WatchLoadTest {
         while (written < revision && !finished) wait();
     }
 
-    // ---- the writer
+    // ---- writer ----
 
     private void write(Random random) {
         StateMachine machine = state;
@@ -202,7 +203,8 @@ class WatchLoadTest {
         store = backend.crash(store, directory, background);
         StateMachine next = open(random);
         setState(next);
-        // While the readers are back already: their revisions may still be to come.
+        // Replay while the readers are already reconnecting, so their start revisions may be in the
+        // future.
         for (int index = (int) next.applied().index(); index < log.size(); index++) {
             next.apply(log.get(index), new LogPosition(index + 1, 1));
         }
@@ -229,7 +231,7 @@ class WatchLoadTest {
         };
     }
 
-    /** A transaction of puts and a delete, of different keys. */
+    /** Returns a transaction of four puts and a deletion, all on different keys. */
     private static Command multiKeyTxn(Random random) {
         List<Command.Op> ops = new ArrayList<>();
         int first = random.nextInt(KEYS - 5);
@@ -248,7 +250,7 @@ class WatchLoadTest {
         return "k%02d".formatted(key);
     }
 
-    /** What a command is about to change, told by plain reads. */
+    /** Computes the changes that a command will make, using ordinary reads. */
     private static List<Change> expectedChanges(StateMachine machine, Command command) {
         List<Change> changes = new ArrayList<>();
         switch (command) {
@@ -272,9 +274,9 @@ class WatchLoadTest {
         return changes;
     }
 
-    // ---- the readers
+    // ---- readers ----
 
-    /** One watch, made again whenever it ends. */
+    /** Consumes one watch, and re-creates it whenever it ends. */
     private final class Reader {
         private final Random random;
         private final boolean slow;
@@ -306,7 +308,7 @@ class WatchLoadTest {
         Void readAll() throws InterruptedException {
             StateMachine machine = null;
             while (!hasSeenAll()) {
-                machine = switchState(closed ? machine : null);
+                machine = awaitState(closed ? machine : null);
                 read(machine);
             }
             return null;
@@ -327,7 +329,8 @@ class WatchLoadTest {
             ended = false;
             closed = false;
             try (WatchStream stream = machine.watches().streamCount(available::release)) {
-                // Two siblings that are not looked at: their events must not get in the way.
+                // A second watch on the same stream, whose events are ignored but must not
+                // interfere.
                 stream.create(0, WatchQuery.key(from, 0));
                 stream.create(
                         7,
@@ -345,8 +348,8 @@ class WatchLoadTest {
         }
 
         /**
-         * By a bookmark or by the last event. A watch that begins behind the last write hears
-         * nothing, not even a bookmark, until it has been reached.
+         * Returns whether an event or a progress notification has covered the last write. A watch
+         * that starts after the last write receives neither.
          */
         private boolean hasSeenAll() {
             return isFinished() && Math.max(progressRevision, nextRevision - 1) >= written();

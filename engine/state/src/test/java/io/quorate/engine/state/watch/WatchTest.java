@@ -27,7 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** What a stream of watches tells. */
+/** Tests the messages that a watch stream delivers. */
 class WatchTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
     private final WatchClient client = new WatchClient(fixture.state);
@@ -103,7 +103,10 @@ class WatchTest {
                 sorted(client.read()));
     }
 
-    /** Messages of one revision for different watches come in no order. */
+    /**
+     * Sorts the event messages, because the order of one revision's messages across watches is
+     * unspecified.
+     */
     private static String sorted(String output) {
         String[] parts = output.split(" \\| ");
         Arrays.sort(parts, 2, parts.length);
@@ -210,8 +213,8 @@ class WatchTest {
         assertEquals(WatchStream.ALL, client.watch("b", "b", 0));
         assertEquals(WatchStream.ALL, client.watch("b", "a", -1));
         assertEquals(
-                "refused @1 mvcc: watcher range is empty"
-                        + " | refused @1 etcdserver: mvcc: required revision has been compacted",
+                "rejected @1 mvcc: watcher range is empty"
+                        + " | rejected @1 etcdserver: mvcc: required revision has been compacted",
                 client.read());
         assertEquals(0, fixture.state.watches().watcherCount());
     }
@@ -229,7 +232,7 @@ class WatchTest {
         assertEquals(2, client.stream.create(2, query));
         assertEquals(3, client.stream.create(0, query));
         assertEquals(
-                "created 1 @1 | created 0 @1 | created 2 @1 | refused @1 mvcc: duplicate watch ID"
+                "created 1 @1 | created 0 @1 | created 2 @1 | rejected @1 mvcc: duplicate watch ID"
                         + " provided on the WatchStream | canceled 2 @1 | created 2 @1"
                         + " | created 3 @1",
                 client.read());
@@ -351,7 +354,7 @@ class WatchTest {
     @Tag("WA-26")
     @Tag("T5")
     void progressFollowsEventsItCovers() {
-        assertFalse(client.stream.requestProgress(), "there is no watch");
+        assertFalse(client.stream.requestProgress(), "the stream has no watches");
         client.watch("a", 0);
         fixture.put("a", "1");
         fixture.put("b", "1");
@@ -380,7 +383,10 @@ class WatchTest {
         assertEquals("progress -1 @2", client.read());
     }
 
-    /** The sibling's end must not let progress pass what its stream has not told yet. */
+    /**
+     * Canceling one watch must not let a progress notification overtake undelivered events of
+     * another.
+     */
     @Test
     @Tag("T5")
     void progressAfterCancelingUnsyncedWatchFollowsPendingEvents() {
@@ -408,7 +414,7 @@ class WatchTest {
         for (int i = 0; i < writes; i++) {
             fixture.put("k", value + i);
             if (i % 10 == 0) fixture.commit();
-            assertEquals(i == 0 ? 2 : 1, other.drain().size(), "the other one was held up");
+            assertEquals(i == 0 ? 2 : 1, other.drain().size(), "the other stream was blocked");
         }
         assertEquals(1, fixture.state.watches().slowWatcherCount());
         assertTrue(
@@ -447,7 +453,7 @@ class WatchTest {
         assertTrue(last < 39);
     }
 
-    /** Ten thousand watches of one key on one stream: none lost, the queue bounded (T28). */
+    /** All watches share one stream, whose queue is bounded; no event may be lost. */
     @Test
     @Tag("T28")
     @Tag("WA-36")
@@ -467,7 +473,7 @@ class WatchTest {
         for (long last : seen) assertEquals(21, last);
     }
 
-    /** A hundred thousand watches of as many keys: a put is told to the one that it is for. */
+    /** Each watch is on a different key. */
     @Test
     @Tag("T28")
     @Tag("WA-36")

@@ -23,7 +23,7 @@ class WatcherIndexTest {
     private final WatcherIndex index = new WatcherIndex();
     private final List<Watcher> present = new ArrayList<>();
 
-    /** Keys, ranges, open ends, many alike: the index finds what a look at each watch finds. */
+    /** Covers single keys, ranges, unbounded ranges and duplicates. */
     @Test
     @Tag("WA-05")
     void lookupMatchesLinearScan() {

@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -13,56 +15,63 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides whether a history is linearizable: whether its operations can be put in one order that
- * the model allows, in which each stands between its call and its return (Herlihy and Wing 1990).
- * The search is the one of Wing and Gong 1993 with the memory of Lowe 2017: an operation is tried
- * when it was called before any remaining one returned, and a set of operations that led to one
- * state before is not tried again.
+ * Checks whether a history is linearizable, that is, whether the model allows a total order of its
+ * operations in which each takes effect between its call and its return (Herlihy and Wing 1990).
+ * Uses the backtracking search of Wing and Gong 1993 with the memoization of Lowe 2017: an
+ * operation is a candidate if it was called before any remaining operation returned, and each pair
+ * of linearized operations and state is visited once.
  *
- * <p>An operation with an unknown outcome may stand anywhere after its call, or nowhere.
+ * <p>An operation with an unknown outcome may take effect at any time after its call, or never.
  *
- * <p>The problem is NP-complete. Histories of few clients whose operations mostly have outcomes are
- * decided about as fast as they are read; split histories by key where the model allows it.
+ * <p>The problem is NP-complete. Histories with few clients and mostly known outcomes take about
+ * linear time. Partition histories by key where the model allows it.
  */
 public final class LinearizabilityChecker {
     private LinearizabilityChecker() {}
 
     /**
-     * Why a history is not linearizable.
+     * A counterexample to linearizability.
      *
-     * @param longestPrefix operations in the longest order that was found, without the others
-     * @param candidates those that may come next, of which none fits
+     * @param longestPrefix the longest linearizable prefix that was found
+     * @param candidates the operations that could come next, none of which the model accepts
      */
     public record Failure(List<Operation<?, ?>> longestPrefix, List<Operation<?, ?>> candidates) {
         @Override
         public String toString() {
-            StringBuilder text = new StringBuilder("not linearizable; an order as long as any:\n");
+            StringBuilder text =
+                    new StringBuilder("not linearizable; longest linearizable prefix:\n");
             int skipped = Math.max(0, longestPrefix.size() - 12);
             longestPrefix.stream()
                     .skip(skipped)
                     .forEach(o -> text.append("  ").append(o).append('\n'));
-            text.append("after it none of these fits:\n");
+            text.append("none of these operations can follow:\n");
             candidates.forEach(o -> text.append("  ").append(o).append('\n'));
             return text.toString();
         }
     }
 
-    /** Empty when the history is linearizable. */
+    /**
+     * Checks a history against a model.
+     *
+     * @return a counterexample, or empty if the history is linearizable
+     */
     public static <S, I, O> Optional<Failure> check(
             Model<S, I, O> model, List<Operation<I, O>> history) {
         return new Search<>(model, history).run();
     }
 
-    /** A call or a return, in a list from which operations are taken and put back. */
+    /**
+     * A call or return event in a doubly linked list, from which the search unlinks and relinks it.
+     */
     private static final class Entry<I, O> {
         private final Operation<I, O> operation;
         private final int id;
         private final boolean call;
-        private Entry<I, O> returnEntry;
-        // Another operation of unknown outcome that asks for the same and was called before.
-        private Entry<I, O> previousDuplicate;
+        private @Nullable Entry<I, O> returnEntry;
+        // The previous operation with an unknown outcome and the same input.
+        private @Nullable Entry<I, O> previousDuplicate;
         private Entry<I, O> previous;
-        private Entry<I, O> next;
+        private @Nullable Entry<I, O> next;
 
         private Entry(Operation<I, O> operation, int id, boolean call) {
             this.operation = operation;
@@ -77,9 +86,9 @@ public final class LinearizabilityChecker {
 
     private static final class Search<S, I, O> {
         private final Model<S, I, O> model;
-        // Calls and returns of the operations that are left and have an outcome.
+        // Calls and returns of the remaining operations with a known outcome.
         private final Entry<I, O> known = new Entry<>(null, -1, true);
-        // Calls of those that have none. They are tried last: most of them explain nothing.
+        // Calls with an unknown outcome. They are tried last because most of them are not needed.
         private final Entry<I, O> unknown = new Entry<>(null, -1, true);
         private final Deque<Choice<S, I, O>> stack = new ArrayDeque<>();
         private final Set<CacheKey<S>> cache = new HashSet<>();
@@ -113,7 +122,7 @@ public final class LinearizabilityChecker {
                     unknownCalls.add(call);
                 }
             }
-            // At the same time calls come first: what touches may be in either order.
+            // On equal timestamps calls sort first, so that such operations count as concurrent.
             calls.sort(
                     Comparator.<Entry<I, O>>comparingLong(Entry::time)
                             .thenComparing(entry -> !entry.call));
@@ -158,7 +167,10 @@ public final class LinearizabilityChecker {
             return Optional.empty();
         }
 
-        /** The first from here on that may come next; null when there is none. */
+        /**
+         * Returns the first operation from {@code from} onward that may be linearized next, or
+         * null.
+         */
         private Entry<I, O> nextCandidate(Entry<I, O> from) {
             Entry<I, O> cursor = from;
             if (cursor != null && cursor.operation.hasKnownOutcome()) {
@@ -187,7 +199,7 @@ public final class LinearizabilityChecker {
         }
 
         private boolean addToCache(Entry<I, O> call, S after) {
-            // What nobody was told of and what changes nothing need not have happened.
+            // An operation with an unknown outcome and no effect can be treated as never executed.
             if (call.returnEntry == null && after.equals(state)) {
                 return false;
             }

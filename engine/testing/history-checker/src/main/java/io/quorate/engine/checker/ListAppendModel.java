@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -7,41 +9,43 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Lists by key, read and appended to in transactions: many steps over many keys as one. A list that
- * was read tells the order of all that was appended before, which is why appends find more than
- * overwrites do (Kingsbury and Alvaro 2020).
+ * A model of transactions that read and append to lists stored under several keys. A read reveals
+ * the order of all earlier appends, so this workload detects more anomalies than overwrites do
+ * (Kingsbury and Alvaro 2020).
  *
- * <p>The longest list of each key that anybody read fixes its order. An append that would put
- * something else there leads nowhere, whatever follows, and is not followed: or the appends of
- * which nobody knows the outcome would be tried in all orders.
+ * <p>The longest list read from each key fixes the order of its elements. The model rejects an
+ * append that contradicts this order immediately; otherwise the search would try all permutations
+ * of the appends with unknown outcomes.
  */
 public final class ListAppendModel
         implements Model<ListAppendModel.State, ListAppendModel.Txn, ListAppendModel.Output> {
-    /** One step of a transaction. */
+    /** One operation of a transaction. */
     public sealed interface Step {}
 
     public record Read(String key) implements Step {}
 
     /**
-     * @param element unlike all others of the key
+     * Appends an element to the list under a key.
+     *
+     * @param element unique within the key
      */
     public record Append(String key, String element) implements Step {}
 
-    /** What is asked; a step sees the steps before it. */
+    /** The input of a transaction. Each step sees the effects of the preceding steps. */
     public record Txn(List<Step> steps) {
         public Txn {
             steps = List.copyOf(steps);
         }
     }
 
-    /** What is told: for each read, in order, the list that it saw. */
+    /** The output of a transaction: the list that each read returned, in order. */
     public record Output(List<List<String>> reads) {
         public Output {
             reads = List.copyOf(reads);
         }
     }
 
-    /** All lists that are not empty. */
+    /** The non-empty lists by key. Immutable. */
     public static final class State {
         private final Map<String, List<String>> lists;
 
@@ -66,7 +70,10 @@ public final class ListAppendModel
             return other instanceof State state && lists.equals(state.lists);
         }
 
-        /** The lengths tell states apart well enough, and cost less than all the elements. */
+        /**
+         * Hashes only the length and last element of each list, which is cheap and distinctive
+         * enough.
+         */
         @Override
         public int hashCode() {
             int hash = 0;
@@ -81,7 +88,7 @@ public final class ListAppendModel
 
     private ListAppendModel() {}
 
-    /** The model that judges this history. */
+    /** Returns a model for checking the given history. */
     public static ListAppendModel forHistory(List<Operation<Txn, Output>> history) {
         ListAppendModel lists = new ListAppendModel();
         history.stream().filter(Operation::hasKnownOutcome).forEach(lists::recordReads);
@@ -98,7 +105,7 @@ public final class ListAppendModel
         }
     }
 
-    /** Whether the key's longest list has this element at the end of the list as it is now. */
+    /** Returns whether appending the element agrees with the longest list read from the key. */
     private boolean isConsistentAppend(List<String> current, String key, String element) {
         List<String> order = longest.getOrDefault(key, List.of());
         return current.size() >= order.size() || order.get(current.size()).equals(element);
@@ -110,7 +117,7 @@ public final class ListAppendModel
     }
 
     @Override
-    public State step(State state, Txn input, Output output) {
+    public State step(State state, Txn input, @Nullable Output output) {
         State current = state;
         int read = 0;
         for (Step step : input.steps) {
@@ -132,8 +139,8 @@ public final class ListAppendModel
     }
 
     /**
-     * The history without those transactions of unknown outcome of which nobody has read anything:
-     * where it holds with one, it holds without it, as no list that was read later can have it.
+     * Returns the history without the transactions of unknown outcome whose appends were never
+     * read. They cannot affect the result, because no later read contains their elements.
      */
     public static List<Operation<Txn, Output>> prune(List<Operation<Txn, Output>> history) {
         ListAppendModel lists = forHistory(history);

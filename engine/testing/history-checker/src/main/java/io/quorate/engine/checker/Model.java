@@ -1,21 +1,21 @@
 package io.quorate.engine.checker;
 
 /**
- * What an object does when its operations come one after the other.
+ * The sequential specification of an object.
  *
- * @param <S> its state: immutable, with equals and hashCode
- * @param <I> what is asked
- * @param <O> what is told
+ * @param <S> the state; immutable, with {@code equals} and {@code hashCode}
+ * @param <I> the input of an operation
+ * @param <O> the output of an operation
  */
 public interface Model<S, I, O> {
-    /** The state before the first operation. */
+    /** Returns the initial state. */
     S initial();
 
     /**
-     * The state after an operation.
+     * Applies one operation.
      *
-     * @param output what was told; null when that is unknown
-     * @return null when the object would not have told this
+     * @param output the observed output, or null if it is unknown
+     * @return the next state, or null if the object could not have produced this output
      */
     S step(S state, I input, O output);
 }

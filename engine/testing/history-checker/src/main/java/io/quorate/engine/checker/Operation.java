@@ -1,25 +1,29 @@
 package io.quorate.engine.checker;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * One operation of a client, as the client saw it.
+ * One operation as its client observed it.
  *
- * @param client its name, for people
- * @param input what it asked for
- * @param output what it was told; null when the outcome is unknown, so that it may have happened at
- *     any time after the call, or never
- * @param callTime when it was asked, on a clock that all clients share
- * @param returnTime when it was told; of no meaning when the outcome is unknown
- * @param <I> type of what is asked
- * @param <O> type of what is told
+ * @param client the client's number, used in reports only
+ * @param input the request
+ * @param output the response, or null if the outcome is unknown; the operation may then have taken
+ *     effect at any time after the call, or never
+ * @param callTime the time of the call, on a clock that all clients share
+ * @param returnTime the time of the return; ignored if the outcome is unknown
+ * @param <I> the input type
+ * @param <O> the output type
  */
-public record Operation<I, O>(int client, I input, O output, long callTime, long returnTime) {
+public record Operation<I, O>(
+        int client, I input, @Nullable O output, long callTime, long returnTime) {
     public Operation {
         if (output != null && returnTime < callTime) {
-            throw new IllegalArgumentException("told at " + returnTime + ", asked at " + callTime);
+            throw new IllegalArgumentException(
+                    "return time " + returnTime + " precedes call time " + callTime);
         }
     }
 
-    /** Whether the client was told what became of it. */
+    /** Returns whether the client received a response. */
     public boolean hasKnownOutcome() {
         return output != null;
     }

@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -7,30 +9,35 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** A register that can be read, written, and set on condition; null is the absence of a value. */
+/**
+ * A model of a register with read, write and compare-and-swap. A null value means that the key does
+ * not exist.
+ */
 public final class RegisterModel
         implements Model<Optional<String>, RegisterModel.Input, RegisterModel.Output> {
-    /** What is asked. */
+    /** The input of an operation. */
     public sealed interface Input {}
 
     public record Read() implements Input {}
 
     /**
-     * @param value null to delete
+     * Writes a value.
+     *
+     * @param value the new value, or null to delete the key
      */
     public record Write(String value) implements Input {}
 
-    /** Writes when the register holds what is expected, else reads. */
+    /** Writes the value if the register holds the expected one; otherwise reads the register. */
     public record CompareAndSwap(String expected, String value) implements Input {}
 
     /**
-     * What is told.
+     * The output of an operation.
      *
-     * @param value what a read saw, or a swap that did not write
-     * @param written whether it wrote
+     * @param written whether the operation wrote
+     * @param value the value that a read or a failed compare-and-swap observed
      */
     public record Output(boolean written, String value) {
-        /** The answer to an operation that wrote. */
+        /** The output of a successful write. */
         public static final Output WRITTEN = new Output(true, null);
 
         public static Output observed(String value) {
@@ -44,7 +51,7 @@ public final class RegisterModel
     }
 
     @Override
-    public Optional<String> step(Optional<String> state, Input input, Output output) {
+    public Optional<String> step(Optional<String> state, Input input, @Nullable Output output) {
         String value = state.orElse(null);
         return switch (input) {
             case Read read -> output == null || Objects.equals(output.value, value) ? state : null;
@@ -63,8 +70,9 @@ public final class RegisterModel
     }
 
     /**
-     * The history without what cannot matter: reads without an answer, and writes without one of
-     * which nobody saw anything. Each value must be written once at most; a delete is kept.
+     * Returns the history without the operations that cannot affect the result: reads with an
+     * unknown outcome, and writes with an unknown outcome whose value was never observed. Deletes
+     * are kept. Each value must be written at most once.
      */
     public static List<Operation<Input, Output>> prune(List<Operation<Input, Output>> history) {
         Set<String> observed = observedValues(history);
@@ -86,7 +94,10 @@ public final class RegisterModel
         return result;
     }
 
-    /** Values that somebody was told of, and those that must have been there before one of them. */
+    /**
+     * Returns the values that a client observed, and those that must have preceded an observed
+     * value.
+     */
     private static Set<String> observedValues(List<Operation<Input, Output>> history) {
         Set<String> observed = new HashSet<>();
         for (Operation<Input, Output> operation : history) {

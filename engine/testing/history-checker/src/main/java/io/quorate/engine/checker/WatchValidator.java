@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -9,32 +11,33 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Judges what watches saw by what was written (T23). Both are plain records, so it does not matter
- * how they were made. For each watch it checks that what it saw is
+ * Checks watch responses against the recorded writes. Not thread-safe. The events of each watch
+ * must be
  *
  * <ul>
- *   <li>ordered: by revision, inside a revision as written;
- *   <li>unique: no event twice;
- *   <li>atomic: all events of a revision in one message;
- *   <li>complete: nothing left out between its start and the last thing it was told;
- *   <li>resumable: a watch that was started again where the last one ended has all of it together;
- *   <li>bookmarkable: a progress message comes after all that it covers and before all else;
- *   <li>true: values, versions, what was before, and whether the key was created;
- *   <li>its own: in its range, past its filters, from its start on.
+ *   <li>ordered: by revision, and in write order within a revision;
+ *   <li>unique: no event is delivered twice;
+ *   <li>atomic: all events of a revision arrive in one response;
+ *   <li>reliable: no event is missing between the start revision and the last response;
+ *   <li>resumable: a watch that restarts where the previous one ended misses nothing;
+ *   <li>bookmarkable: a progress notification follows all events that it covers and precedes all
+ *       others;
+ *   <li>accurate: values, versions, previous values and create revisions match the writes;
+ *   <li>filtered: within the key range, the filters and the start revision of the request.
  * </ul>
  */
 public final class WatchValidator {
     /**
-     * A change of a key.
+     * A write to one key.
      *
-     * @param value null for a delete
+     * @param value the new value, or null for a delete
      */
-    public record Change(String key, String value) {}
+    public record Change(String key, @Nullable String value) {}
 
     /**
-     * What a watch asked for.
+     * The parameters of a watch.
      *
-     * @param startRevision first revision wanted
+     * @param startRevision the first revision to deliver
      */
     public record Request(
             Predicate<String> range,
@@ -43,21 +46,21 @@ public final class WatchValidator {
             boolean deletes,
             boolean prevKv) {}
 
-    /** What a watch was told, in order. */
+    /** A watch response. */
     public sealed interface Response {}
 
     public record Events(long headerRevision, List<ObservedEvent> events) implements Response {}
 
     public record Progress(long revision) implements Response {}
 
-    /** It ended because this revision was compacted. */
+    /** The watch was canceled because its next revision was compacted. */
     public record Compacted(long compactRevision) implements Response {}
 
     /**
-     * One event.
+     * A received event.
      *
      * @param value null for a delete
-     * @param prevValue null when it was not told
+     * @param prevValue null if the event has no previous value
      */
     public record ObservedEvent(
             String key,
@@ -65,9 +68,9 @@ public final class WatchValidator {
             long revision,
             long createRevision,
             long version,
-            String prevValue) {}
+            @Nullable String prevValue) {}
 
-    /** One watch from its creation to its end. */
+    /** A watch request and its responses, in order. */
     public record Session(Request request, List<Response> responses) {}
 
     private final TreeMap<Long, List<ExpectedEvent>> history = new TreeMap<>();
@@ -76,7 +79,7 @@ public final class WatchValidator {
 
     private record ExpectedEvent(
             String key,
-            String value,
+            @Nullable String value,
             long revision,
             long createRevision,
             long version,
@@ -86,7 +89,10 @@ public final class WatchValidator {
         }
     }
 
-    /** The changes of a revision, in order; revisions ascend. */
+    /**
+     * Records the changes of one revision, in write order. Revisions must be recorded in ascending
+     * order.
+     */
     public void recordWrite(long revision, List<Change> changes) {
         List<ExpectedEvent> events = new ArrayList<>();
         for (Change change : changes) {
@@ -112,8 +118,10 @@ public final class WatchValidator {
     }
 
     /**
-     * What is wrong with a watch that was made again whenever it ended, and was told at last of all
-     * up to a revision; empty when nothing is.
+     * Checks a sequence of watches, each of which resumed its predecessor.
+     *
+     * @param upTo the revision up to which all events must have been delivered
+     * @return the violations; empty if there are none
      */
     public List<String> check(List<Session> watches, long upTo) {
         List<String> violations = new ArrayList<>();
@@ -129,7 +137,7 @@ public final class WatchValidator {
         return violations;
     }
 
-    /** The revision to resume from. */
+    /** Checks one watch and returns the revision to resume from. */
     private long check(Session watch, List<String> violations) {
         long next = watch.request.startRevision;
         for (Response response : watch.responses) {
@@ -138,13 +146,20 @@ public final class WatchValidator {
                 case Progress(long revision) -> {
                     checkNoneMissing(watch.request, next, revision, violations);
                     if (revision < watch.request.startRevision) {
-                        violations.add("bookmark " + revision + " before the start");
+                        violations.add(
+                                "progress notification "
+                                        + revision
+                                        + " precedes the start revision");
                     }
                     next = Math.max(next, revision + 1);
                 }
                 case Compacted(long revision) -> {
                     if (next >= revision || revision > compacted) {
-                        violations.add("told that " + revision + " is compacted at " + next);
+                        violations.add(
+                                "unexpected compaction error for revision "
+                                        + revision
+                                        + " at revision "
+                                        + next);
                     }
                     next = revision;
                 }
@@ -157,9 +172,16 @@ public final class WatchValidator {
         List<ObservedEvent> events = message.events;
         long first = events.getFirst().revision;
         long last = events.getLast().revision;
-        if (first < next) violations.add("event of " + first + " again or late, at " + next);
+        if (first < next) {
+            violations.add(
+                    "duplicate or late event at revision " + first + ", expected at least " + next);
+        }
         if (message.headerRevision < last) {
-            violations.add("header " + message.headerRevision + " below event " + last);
+            violations.add(
+                    "header revision "
+                            + message.headerRevision
+                            + " is below event revision "
+                            + last);
         }
         List<ExpectedEvent> expected = expectedEvents(request, Math.min(first, next), last);
         for (int i = 0; i < Math.max(expected.size(), events.size()); i++) {
@@ -184,7 +206,7 @@ public final class WatchValidator {
                 && matchesPrevValue(request, actual, expectedEvent);
     }
 
-    /** Whether the value before is the right one; that of a compacted version may be missing. */
+    /** Compares the previous value, which may be absent if its revision was compacted. */
     private boolean matchesPrevValue(
             Request request, ObservedEvent actual, ExpectedEvent expectedEvent) {
         if (!request.prevKv) return actual.prevValue == null;
@@ -195,7 +217,7 @@ public final class WatchValidator {
     private void checkNoneMissing(Request request, long from, long to, List<String> violations) {
         List<ExpectedEvent> missing = expectedEvents(request, from, to);
         if (!missing.isEmpty()) {
-            violations.add("did not see " + missing.getFirst() + " before " + to);
+            violations.add("missing event " + missing.getFirst() + " up to revision " + to);
         }
     }
 

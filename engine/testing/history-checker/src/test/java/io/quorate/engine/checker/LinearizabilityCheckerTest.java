@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** A judge is tried with what is known to be right and what is known to be wrong. */
+/** Runs the checker on histories that are known to be linearizable or not. */
 @Tag("T19")
 class LinearizabilityCheckerTest {
     private static final long SEED = Long.getLong("seed", new Random().nextLong());
@@ -121,7 +121,7 @@ class LinearizabilityCheckerTest {
         read("z", 3, 4);
         String text =
                 LinearizabilityChecker.check(new RegisterModel(), history).orElseThrow().toString();
-        assertTrue(text.contains("Read[] -> Told[written=false, value=z]"), text);
+        assertTrue(text.contains("Read[] -> Output[written=false, value=z]"), text);
         assertTrue(text.contains("[1..2] Write[value=a]"), text);
     }
 
@@ -137,7 +137,7 @@ class LinearizabilityCheckerTest {
         assertTrue(isLinearizable());
     }
 
-    /** Small random histories, right and wrong, against a trial of all orders. */
+    /** Compares the checker with a search over all permutations, on small random histories. */
     @Test
     void agreesWithBruteForceSearch() {
         Random random = new Random(SEED);
@@ -152,12 +152,12 @@ class LinearizabilityCheckerTest {
             assertEquals(
                     expected,
                     LinearizabilityChecker.check(new RegisterModel(), history).isEmpty(),
-                    () -> "all of it, seed " + SEED + ": " + history);
+                    () -> "unpruned history, seed " + SEED + ": " + history);
             linearizableCount += expected ? 1 : 0;
         }
         assertTrue(
                 linearizableCount > 300 && linearizableCount < 2_700,
-                "too few of one kind: " + linearizableCount);
+                "unbalanced sample, linearizable histories: " + linearizableCount);
     }
 
     private void addRandomOperation(Random random, String value) {

@@ -49,7 +49,7 @@ class ListAppendModelTest {
         assertFalse(isLinearizable());
     }
 
-    /** Two that each read what the other had not written yet: no order explains both. */
+    /** Each transaction misses the other's write, so no serial order explains both. */
     @Test
     void detectsWriteSkew() {
         addTxn(1, 10, List.of(new Read("x"), new Append("y", "1")), List.of());
@@ -72,7 +72,7 @@ class ListAppendModelTest {
         assertFalse(isLinearizable());
     }
 
-    /** In all orders these would be more than any machine can try. */
+    /** Trying all permutations of these appends would not terminate. */
     @Test
     @Timeout(60)
     void readsDetermineOrderOfManyUnknownAppends() {
@@ -92,7 +92,9 @@ class ListAppendModelTest {
         assertFalse(isLinearizable());
     }
 
-    /** A real run with a swarm of clients is decided fast, and one wrong element is found. */
+    /**
+     * A history with many concurrent clients is checked quickly, and one wrong element is detected.
+     */
     @Test
     void detectsOneWrongReadAmongThousands() {
         Random random = new Random(SEED);
@@ -102,7 +104,7 @@ class ListAppendModelTest {
             List<String> list = lists.computeIfAbsent(key, k -> new ArrayList<>());
             List<String> seen = List.copyOf(list);
             list.add(String.valueOf(i));
-            // Each takes effect at 10 * i, within calls that overlap about ten others.
+            // Each transaction takes effect at 10 * i and overlaps about ten others.
             addTxn(
                     10L * i - random.nextInt(50),
                     10L * i + random.nextInt(50),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A judge that lets everything pass is worth nothing: each kind of fault is planted once. */
+/** Injects each kind of violation once to show that the validator detects it. */
 @Tag("T23")
 class WatchValidatorTest {
     private static final Request ALL = new Request(key -> true, 2, true, true, true);

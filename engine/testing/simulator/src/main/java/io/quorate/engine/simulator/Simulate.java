@@ -9,19 +9,19 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * The command: {@code SEED} replays one run and tells what happened last when it breaks a promise;
- * {@code FIRST..LAST} runs many seeds; a second argument says how many events each run has, and a
- * third names the {@link Scenario}.
+ * The command line of the simulator: {@code SEED|FIRST..LAST [EVENTS [SCENARIO]]}. Runs each seed
+ * for the given number of events in the given {@link Scenario}, and prints the last events if an
+ * invariant is violated.
  */
 public final class Simulate {
     private static final long EVENTS = 20_000;
     private static final int TRACE_LINES = 150;
-    // Kept, or the level would be collected with it.
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     private Simulate() {}
 
-    /** See the class. */
+    /** Runs the seeds. Exits with status 1 on a violation and 2 on a usage error. */
     public static void main(String[] args) {
         if (args.length < 1 || args.length > 3) {
             System.err.println("usage: simulate SEED|FIRST..LAST [EVENTS [GENERAL|MEMBERSHIP]]");

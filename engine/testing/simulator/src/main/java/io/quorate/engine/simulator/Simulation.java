@@ -4,14 +4,15 @@ import io.quorate.engine.simulator.cluster.SimulatedCluster;
 import io.quorate.engine.simulator.scenario.Scenario;
 import io.quorate.engine.simulator.scenario.SimulationResult;
 
-/** Runs of a simulated cluster; each depends on its seed and the number of events alone. */
+/** Runs simulated clusters. Each run depends only on its scenario, seed and number of events. */
 public final class Simulation {
     private Simulation() {}
 
     /**
-     * A cluster under so many events of trouble, which is then left to get well.
+     * Runs the given number of events with faults, then stops the faults and waits for the cluster
+     * to recover.
      *
-     * @throws AssertionError when it broke a promise
+     * @throws AssertionError if an invariant is violated
      */
     public static SimulationResult run(long seed, long events) {
         return run(Scenario.GENERAL, seed, events);

@@ -20,9 +20,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * A simulation that finds nothing proves nothing; so it must find what is known to be there. {@code
- * -Dsimulator.bugSeeds=N} runs N seeds for each bug and prints how many find it; {@code
- * -Dsimulator.bugs=NAME,NAME} tries these only.
+ * Verifies that the simulator detects known bugs. {@code -Dsimulator.bugSeeds=N} runs N seeds for
+ * each bug and prints how many detect it; {@code -Dsimulator.bugs=NAME,NAME} selects the bugs.
  */
 class BugTest {
     private static final int SEEDS = Integer.getInteger("simulator.bugSeeds", 0);
@@ -30,14 +29,14 @@ class BugTest {
             Arrays.stream(System.getProperty("simulator.bugs", "").split(","))
                     .filter(name -> !name.isEmpty())
                     .toList();
-    // Kept, or the level would be collected with it.
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     static {
         LOGGER.setLevel(Level.OFF);
     }
 
-    /** Found by every few seeds, so that they can be tried in each build. */
+    /** Bugs that are detected within a few seeds, and therefore run in every build. */
     private static final Set<InjectedBug> QUICK =
             EnumSet.of(
                     InjectedBug.ACK_BEFORE_FSYNC,
@@ -55,7 +54,7 @@ class BugTest {
     void simulatorDetectsBug(InjectedBug bug) throws IOException {
         boolean selected =
                 ONLY.contains(bug.name()) || ONLY.isEmpty() && (SEEDS > 0 || QUICK.contains(bug));
-        assumeTrue(selected, "takes longer; -Dsimulator.bugs=" + bug + " runs it");
+        assumeTrue(selected, "slow; run it with -Dsimulator.bugs=" + bug);
         Mutant mutant = bug.inject(scratch);
         if (SEEDS > 0) {
             count(bug, mutant);
@@ -65,7 +64,7 @@ class BugTest {
         for (long seed = 1; seed <= SEEDS_UNTIL_FOUND && found.isEmpty(); seed++) {
             found = mutant.run(seed, EVENTS);
         }
-        assertFalse(found.isEmpty(), "no seed found " + bug);
+        assertFalse(found.isEmpty(), "no seed detected " + bug);
     }
 
     private static void count(InjectedBug bug, Mutant mutant) {

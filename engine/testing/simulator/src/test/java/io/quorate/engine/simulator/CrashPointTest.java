@@ -26,7 +26,7 @@ class CrashPointTest {
     private static final long FIRST = Long.getLong("simulator.seed", 1);
     private static final long EVENTS = Long.getLong("simulator.events", 20_000);
 
-    // Kept, or the level would be collected with it.
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     @BeforeAll
@@ -39,7 +39,7 @@ class CrashPointTest {
         Map<CrashPoint, Integer> crashes = new HashMap<>();
         int seeds = 0;
         for (long seed = FIRST; seed < FIRST + MAX_SEEDS; seed++) {
-            // Beyond the minimum, only the seeds run that aim at a point not reached yet.
+            // Beyond the minimum, run only the seeds that target a point not reached yet.
             if (seeds >= MIN_SEEDS && crashes.containsKey(CrashInjector.target(seed))) continue;
             seeds++;
             try {

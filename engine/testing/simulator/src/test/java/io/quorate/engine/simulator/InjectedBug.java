@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Bugs of the kind that such systems have had, to see that the simulation finds them. */
+/** Typical consensus and storage bugs, as source mutations that the simulator must detect. */
 enum InjectedBug {
     ACK_BEFORE_FSYNC(
             "node/src/main/java/io/quorate/engine/node/storage/LogWriteQueue.java",
@@ -49,7 +49,9 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/raft/ReadIndexQueue.java",
             "if (round.index <= applied) {",
             "if (true) {"),
-    /** Shows with messages of one entry only; larger ones bring an entry of the new term along. */
+    /**
+     * Visible only with one entry per message; larger messages also carry an entry of the new term.
+     */
     OLD_TERM_COMMITTED_BY_COUNTING(
             new Mutant.Edit(
                     "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",

@@ -18,9 +18,9 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
 /**
- * The engine with one bug: a source file of it is changed at one place and compiled, and all
- * classes of the engine are loaded anew around the result. So the bugs are in nobody's product, and
- * a change of the code that a bug was made for does not go unnoticed.
+ * The engine with one injected bug. A source file is edited and compiled, and all engine classes
+ * are loaded in a separate class loader together with the result. Production code therefore needs
+ * no fault hooks, and the test fails if the mutated code changes.
  */
 final class Mutant {
     private static final Path ENGINE = Path.of("..");
@@ -29,11 +29,11 @@ final class Mutant {
     private final Object scenario;
 
     /**
-     * A change of the engine.
+     * A source edit.
      *
-     * @param source file, from the folder of the engine's modules on
-     * @param original text that occurs there once
-     * @param mutated what to put in its place
+     * @param source the file, relative to the engine directory
+     * @param original text that occurs exactly once in it
+     * @param mutated the replacement
      */
     record Edit(String source, String original, String mutated) {
         private String text() throws IOException {
@@ -41,7 +41,8 @@ final class Mutant {
             int offset = text.indexOf(original);
             if (offset < 0 || text.indexOf(original, offset + 1) >= 0) {
                 throw new AssertionError(
-                        "%s does not hold this once; make the bug anew: %s"
+                        "%s does not contain this text exactly once; update the mutation: %s"
+                                .formatted(source, original)
                                 .formatted(source, original));
             }
             return text.substring(0, offset) + mutated + text.substring(offset + original.length());
@@ -88,11 +89,11 @@ final class Mutant {
                                 scratch.resolve("classes").toString(),
                                 file.toString());
         if (status != 0) {
-            throw new AssertionError("the bug does not compile");
+            throw new AssertionError("the mutated source does not compile");
         }
     }
 
-    /** What the run of a seed was found to break; empty when nothing. */
+    /** Runs one seed and returns the violation, or empty if there is none. */
     Optional<String> run(long seed, long events) {
         try {
             run.invoke(null, scenario, seed, events);
@@ -104,7 +105,7 @@ final class Mutant {
         }
     }
 
-    /** Loads all classes of the engine by itself, the changed ones from their folder. */
+    /** Loads its own copy of all engine classes, preferring the mutated ones. */
     private static final class Loader extends ClassLoader {
         private final Path mutatedClasses;
 

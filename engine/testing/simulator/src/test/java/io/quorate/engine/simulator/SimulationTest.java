@@ -15,8 +15,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Clusters under trouble keep every promise, seed after seed. {@code -Dsimulator.seeds=N} runs more
- * of them, {@code -Dsimulator.seed=N} begins with this one.
+ * Checks the invariants of simulated clusters under random faults. {@code -Dsimulator.seeds=N} sets
+ * the number of seeds, and {@code -Dsimulator.seed=N} the first one.
  */
 class SimulationTest {
     private static final int SEEDS = Integer.getInteger("simulator.seeds", 25);
@@ -24,7 +24,7 @@ class SimulationTest {
             Long.getLong("simulator.seed", new Random().nextLong() >>> 16);
     private static final long EVENTS = Long.getLong("simulator.events", 20_000);
 
-    // Kept, or the level would be collected with it.
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     @BeforeAll
@@ -62,13 +62,13 @@ class SimulationTest {
         }
         double minutes = (System.nanoTime() - start) / 60e9;
         System.out.printf(
-                "simulator: seeds %d..%d, %,d events, %,d answers, %,d refusals, %,d changes of"
-                        + " users and roles, %,.0f events per minute%n",
+                "simulator: seeds %d..%d, %,d events, %,d completed and %,d rejected operations,"
+                        + " %,d auth changes, %,.0f events per minute%n",
                 FIRST, FIRST + SEEDS - 1, events, completed, rejected, changes, events / minutes);
         assertTrue(events >= SEEDS * EVENTS);
-        assertTrue(completed > 0, "no client was ever answered");
-        // Some single world may have no users, or none that is refused anything.
-        assertTrue(SEEDS < 10 || rejected > 0 && changes > 0, "nobody minded users and roles");
+        assertTrue(completed > 0, "no client operation completed");
+        // A single run may have no users, or no rejected operation.
+        assertTrue(SEEDS < 10 || rejected > 0 && changes > 0, "the auth workload had no effect");
     }
 
     @Test

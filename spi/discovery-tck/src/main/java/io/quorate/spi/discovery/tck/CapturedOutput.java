@@ -6,6 +6,8 @@ import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.plugin.Settings.Definition;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -15,10 +17,10 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /**
- * What people see of one question to a plugin.
+ * The operator-visible output of one discovery run.
  *
- * @param settings that the plugin asked for
- * @param messages log lines of all levels, and the errors down to their causes
+ * @param settings the settings that the plugin read
+ * @param messages log messages of all levels, and exception messages including their causes
  */
 record CapturedOutput(List<Definition> settings, List<String> messages) {
     static CapturedOutput capture(DiscoveryProvider plugin, TestDiscoveryEnv env) {
@@ -44,7 +46,7 @@ record CapturedOutput(List<Definition> settings, List<String> messages) {
         return new CapturedOutput(env.settings().definitions(), messages);
     }
 
-    void assertDoesNotContain(String secret) {
+    void assertDoesNotContain(@Nullable String secret) {
         if (secret == null || secret.isEmpty()) return;
         for (String message : messages) assertFalse(message.contains(secret), message);
     }

@@ -27,38 +27,48 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The laws of {@link DiscoveryProvider}, each a test. A plugin extends this and passes. */
+/**
+ * The TCK for {@link DiscoveryProvider}: one test per clause of its contract. A plugin's test class
+ * extends this class.
+ */
 @Timeout(120)
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class DiscoveryContract {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** Enough for a wrong answer to come; a right one that takes longer is waited for. */
+    /**
+     * Long enough for a premature result to appear. A correct result that takes longer is awaited
+     * separately.
+     */
     private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
     private static final Map<String, List<String>> SINGLE_MEMBER =
             Map.of("one", List.of("http://10.0.0.1:2380"));
 
-    /** The plugin under test. */
+    /** Returns the plugin under test. */
     protected abstract DiscoveryProvider provider();
 
     /**
-     * Announces a new cluster of these members to whatever the plugin asks.
+     * Prepares the plugin's backing service, such as a registry or DNS zone, for a new cluster.
      *
-     * @param members peer URLs by name
-     * @return the settings that each of the members is started with
+     * @param members the peer URLs by member name
+     * @return the plugin settings that every member is started with
      */
     protected abstract Map<String, String> prepareCluster(Map<String, List<String>> members);
 
     /**
-     * Whether the plugin learns the members' names. One that knows their addresses only makes names
-     * up, the same for all, and says which of them is the member that asks.
+     * Returns whether the plugin learns the members' configured names. A plugin that knows only
+     * addresses must generate the same names on all members, and identify the local one in {@link
+     * InitialCluster#localName}.
      */
     protected boolean resolvesMemberNames() {
         return true;
     }
 
-    /** Members a, b and c as the plugin can tell of them: peer URLs by name. */
+    /**
+     * Returns the peer URLs of the test members a, b and c. Override this if the plugin cannot
+     * represent the defaults.
+     */
     protected Map<String, List<String>> members() {
         Map<String, List<String>> members = new TreeMap<>();
         members.put("a", List.of("http://10.0.0.1:2380"));
@@ -94,7 +104,10 @@ public abstract class DiscoveryContract {
         assertEquals(first, discoverAll(members(), settings));
     }
 
-    /** It waits, or it knows of the others already; it does not begin alone. */
+    /**
+     * The first member must either block or already know the others. It must not form a cluster
+     * alone.
+     */
     @Test
     final void earlyMemberNeverGetsPartialCluster() throws Exception {
         Map<String, String> settings = prepareCluster(members());
@@ -119,7 +132,7 @@ public abstract class DiscoveryContract {
                             try {
                                 provider().discover(env("a", members(), settings));
                             } catch (DiscoveryException expected) {
-                                // As it should be.
+                                // Expected.
                             } catch (Throwable e) {
                                 unexpected.set(e);
                             }
@@ -127,8 +140,8 @@ public abstract class DiscoveryContract {
         thread.start();
         thread.join(SHORT_WAIT);
         thread.interrupt();
-        assertTrue(thread.join(TIMEOUT), "still waiting after an interrupt");
-        assertEquals(null, unexpected.get(), "only a DiscoveryException may come of an interrupt");
+        assertTrue(thread.join(TIMEOUT), "discovery still blocks after an interrupt");
+        assertEquals(null, unexpected.get(), "an interrupt must cause a DiscoveryException");
     }
 
     @Test
@@ -143,8 +156,8 @@ public abstract class DiscoveryContract {
     }
 
     /**
-     * Neither when all goes well nor when they are wrong. Log lines are seen that go through the
-     * JDK's loggers.
+     * Checks both valid and invalid secrets. Only log records that pass through the JDK's loggers
+     * are inspected.
      */
     @Test
     final void secretsDoNotLeakIntoErrorsOrLogs() {
@@ -155,22 +168,22 @@ public abstract class DiscoveryContract {
             boolean looksSecret = definition.key().matches(".*(password|passphrase|secret).*");
             assertTrue(
                     definition.isSecret() || !looksSecret,
-                    definition.key() + " must be read with secret()");
+                    definition.key() + " must be read with Settings.getSecret");
         }
         List<Definition> secrets = first.settings().stream().filter(Definition::isSecret).toList();
         secrets.forEach(definition -> first.assertDoesNotContain(settings.get(definition.key())));
         for (Definition definition : secrets) {
             Map<String, String> invalidSettings = new HashMap<>(settings);
-            invalidSettings.put(definition.key(), "wrong-and-never-told");
+            invalidSettings.put(definition.key(), "invalid-secret-value");
             CapturedOutput second =
                     CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, invalidSettings));
-            second.assertDoesNotContain("wrong-and-never-told");
+            second.assertDoesNotContain("invalid-secret-value");
         }
     }
 
     /**
-     * Asks for all members at the same time, as a discovery that waits for all needs it, and checks
-     * the answers.
+     * Runs discovery for all members concurrently, because a plugin may block until all have
+     * registered, and verifies the results.
      */
     private Map<String, InitialCluster> discoverAll(
             Map<String, List<String>> members, Map<String, String> settings) throws Exception {
@@ -204,7 +217,7 @@ public abstract class DiscoveryContract {
                 task -> Thread.ofPlatform().daemon().name("ask-" + env.name()).start(task));
     }
 
-    /** All members are there, and the one that asked among them. */
+    /** Asserts that the result contains all members and identifies the local one. */
     private void assertComplete(
             String name, Map<String, List<String>> members, InitialCluster result) {
         if (resolvesMemberNames()) assertEquals(members, result.peerUrls());

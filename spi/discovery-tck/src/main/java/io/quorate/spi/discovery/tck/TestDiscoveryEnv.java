@@ -11,10 +11,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
 
-/** A member that asks, as the server shows it to a discovery; for tests of a plugin's own too. */
+/** A {@link DiscoveryEnv} for tests. Plugins may also use it in their own tests. */
 public record TestDiscoveryEnv(String name, List<String> peerUrls, String token, Settings settings)
         implements DiscoveryEnv {
-    /** With the token {@code etcd-cluster}. */
+    /** Creates an environment with the cluster token {@code etcd-cluster}. */
     public static TestDiscoveryEnv of(
             String name,
             List<String> peerUrls,
@@ -36,7 +36,7 @@ public record TestDiscoveryEnv(String name, List<String> peerUrls, String token,
                             .digest(input.getBytes(StandardCharsets.UTF_8));
             return ByteBuffer.wrap(digest).getLong();
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-1", e);
+            throw new AssertionError("SHA-1 is required on every Java platform", e);
         }
     }
 }

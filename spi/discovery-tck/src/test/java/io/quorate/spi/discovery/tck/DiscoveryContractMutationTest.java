@@ -22,15 +22,15 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A contract suite that cannot fail proves nothing: {@link InMemoryDiscoveryProvider} passes, and
- * with one mistake the law that forbids it turns red.
+ * Mutation test of the TCK: for each defect injected into {@link InMemoryDiscoveryProvider}, the
+ * corresponding contract test must fail.
  */
 class DiscoveryContractMutationTest {
     private static volatile Defect activeDefect;
 
-    /** Each with the law that finds it. */
+    /** The injected defects, each with the name of the contract test that must detect it. */
     enum Defect {
-        RETURNS_PARTIAL_CLUSTER("aMemberThatIsEarlyGetsNoPartOfTheAnswer") {
+        RETURNS_PARTIAL_CLUSTER("earlyMemberNeverGetsPartialCluster") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -41,7 +41,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        USES_TOKEN_PER_MEMBER("allMembersGetTheSameWholeAnswer") {
+        USES_TOKEN_PER_MEMBER("allMembersDiscoverSameCompleteCluster") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -52,7 +52,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        DROPS_URL("allMembersGetTheSameWholeAnswer") {
+        DROPS_URL("allMembersDiscoverSameCompleteCluster") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -63,7 +63,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        REPORTS_WRONG_LOCAL_NAME("allMembersGetTheSameWholeAnswer") {
+        REPORTS_WRONG_LOCAL_NAME("allMembersDiscoverSameCompleteCluster") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -75,7 +75,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        IS_NOT_IDEMPOTENT("askingAgainDoesNoHarm") {
+        IS_NOT_IDEMPOTENT("discoveryIsIdempotent") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -89,7 +89,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        THROWS_WRONG_EXCEPTION_ON_INTERRUPT("anInterruptEndsTheWait") {
+        THROWS_WRONG_EXCEPTION_ON_INTERRUPT("interruptAbortsDiscovery") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -104,7 +104,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        ACCEPTS_UNKNOWN_SETTINGS("unknownSettingIsRefusedByName") {
+        ACCEPTS_UNKNOWN_SETTINGS("unknownSettingIsRejectedByName") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -113,7 +113,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        READS_PASSWORD_AS_STRING("secretsAreInNoErrorAndInNoLogLine") {
+        READS_PASSWORD_AS_STRING("secretsDoNotLeakIntoErrorsOrLogs") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -124,7 +124,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        LOGS_PASSWORD("secretsAreInNoErrorAndInNoLogLine") {
+        LOGS_PASSWORD("secretsDoNotLeakIntoErrorsOrLogs") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -138,7 +138,7 @@ class DiscoveryContractMutationTest {
                 };
             }
         },
-        LEAKS_PASSWORD_IN_ERROR("secretsAreInNoErrorAndInNoLogLine") {
+        LEAKS_PASSWORD_IN_ERROR("secretsDoNotLeakIntoErrorsOrLogs") {
             @Override
             DiscoveryProvider plugin() {
                 return new InMemoryDiscoveryProvider() {
@@ -183,7 +183,9 @@ class DiscoveryContractMutationTest {
         assertEquals(TestExecutionResult.Status.FAILED, result.getStatus(), defect::toString);
     }
 
-    /** Named so that no build takes it for a test of its own. */
+    /**
+     * The name does not end in {@code Test}, so that the build does not run this class directly.
+     */
     static final class DefectivePluginContract extends HeapRegistryTest {
         @Override
         protected DiscoveryProvider provider() {

@@ -5,7 +5,7 @@ import io.quorate.spi.discovery.DiscoveryProvider;
 import java.util.List;
 import java.util.Map;
 
-/** A plugin that is right passes. */
+/** Verifies that a correct plugin passes the TCK. */
 class HeapRegistryTest extends DiscoveryContract {
     @Override
     protected DiscoveryProvider provider() {

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A registry in the heap, where members wait for each other. Right; its children are not. */
+/**
+ * A correct discovery plugin with an in-memory registry. Subclasses override single steps to inject
+ * defects.
+ */
 class InMemoryDiscoveryProvider implements DiscoveryProvider {
     private static final Map<String, Cluster> CLUSTERS = new ConcurrentHashMap<>();
 
@@ -29,7 +32,7 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
 
     @Override
     public String description() {
-        return "members that meet in the heap";
+        return "in-memory registry for tests";
     }
 
     @Override

@@ -33,8 +33,9 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What can be done to any durable backend from outside, whatever it does its file access with: its
- * files are damaged, and mixed from before and after what was not forced.
+ * Corruption and power-loss tests that work directly on a backend's files, so they also apply to
+ * backends that do not use {@link io.quorate.spi.storage.FileIo}. They flip bits, and mix disk
+ * blocks from before and after unsynced writes.
  */
 public abstract class BlackBoxContract {
     private static final int BLOCK_BYTES = 4096;
@@ -42,10 +43,10 @@ public abstract class BlackBoxContract {
 
     @TempDir Path directory;
 
-    /** The provider under test, a durable one. */
+    /** Returns the provider under test, which must be durable. */
     protected abstract StorageProvider provider();
 
-    /** Settings that make files of a half small. */
+    /** Returns settings that keep the files of the given part small. */
     protected Map<String, String> smallFileSettings(Part part) {
         return Map.of();
     }
@@ -64,7 +65,7 @@ public abstract class BlackBoxContract {
         return DirectoryImages.write(image, directory);
     }
 
-    // ---- damage ----
+    // ---- corruption ----
 
     private static TreeMap<String, byte[]> flipRandomBit(
             TreeMap<String, byte[]> image, Random random) {
@@ -83,7 +84,8 @@ public abstract class BlackBoxContract {
     @Test
     @Tag("T21")
     void stateNeverReturnsCorruptedData() throws IOException {
-        Assumptions.assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
+        Assumptions.assumeTrue(
+                provider().parts().contains(Part.STATE), "the provider has no state store");
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         StateStore store = openState(storeDirectory);
         Random workload = new Random(21);
@@ -112,13 +114,14 @@ public abstract class BlackBoxContract {
                     }
                     delete(path);
                 });
-        assertTrue(detected.get() > 0, "no damage was ever noticed");
+        assertTrue(detected.get() > 0, "no corruption was detected");
     }
 
     @Test
     @Tag("T21")
     void logNeverReturnsCorruptedData() throws IOException {
-        Assumptions.assumeTrue(provider().parts().contains(Part.LOG), "holds no log");
+        Assumptions.assumeTrue(
+                provider().parts().contains(Part.LOG), "the provider has no Raft log");
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         RaftLog log = openLog(storeDirectory);
         for (int i = 1; i <= 100; i++) {
@@ -137,25 +140,29 @@ public abstract class BlackBoxContract {
                     try {
                         RaftLog reopened = openLog(path);
                         try {
-                            // Not to be told from a torn write: the unit that was forced last.
+                            // Corruption of the last synced batch is indistinguishable from a torn
+                            // write.
                             if (reopened.lastIndex() == 99) lastBatchLost.incrementAndGet();
                             else assertEquals("", model.difference(reopened));
                         } finally {
                             reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
-                        // As it should be.
+                        // Expected: the corruption was detected.
                     }
                     delete(path);
                 });
         assertTrue(
                 lastBatchLost.get() <= Seeds.scaled(TRIALS) / 8,
-                lastBatchLost + " hit the last unit");
+                lastBatchLost + " trials lost the last batch");
     }
 
     // ---- power loss ----
 
-    /** Some blocks, lengths and files are as after, the others as before. */
+    /**
+     * Simulates a power loss by randomly taking each file, file length and block from one of the
+     * two images.
+     */
     private static TreeMap<String, byte[]> mixImages(
             TreeMap<String, byte[]> before, TreeMap<String, byte[]> after, Random random) {
         TreeMap<String, byte[]> mix = new TreeMap<>();
@@ -187,11 +194,12 @@ public abstract class BlackBoxContract {
         return mix;
     }
 
-    /** Raw Xodus serves zeros here, for one. */
+    /** For example, Xodus with its default file I/O fails this test by returning zeros. */
     @Test
     @Tag("T1")
     void unsyncedCommitsAreAtomicAfterPowerLoss() throws IOException {
-        Assumptions.assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
+        Assumptions.assumeTrue(
+                provider().parts().contains(Part.STATE), "the provider has no state store");
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         StateStore store = openState(storeDirectory);
         Random random = new Random(22);
@@ -225,7 +233,7 @@ public abstract class BlackBoxContract {
                         for (StateModel commit : commits) {
                             matchesCommit |= commit.difference(reopened).isEmpty();
                         }
-                        assertTrue(matchesCommit, "came back to no commit");
+                        assertTrue(matchesCommit, "the recovered state matches no commit");
                         reopened.verify();
                     } finally {
                         reopened.close();

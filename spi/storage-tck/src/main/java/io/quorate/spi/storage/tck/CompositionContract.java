@@ -19,6 +19,7 @@ import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,10 +37,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Every log with every state, as an engine uses the two: entries are appended, applied once they
- * are durable, checkpointed, compacted away, replaced by a snapshot; and the power goes in between.
- * After each start the state is replayed from the log, and must be what the entries say: the five
- * invariants I1 to I5 of the storage SPI, end to end.
+ * Verifies invariants I1 to I5 of the storage SPI end to end, for every combination of Raft log and
+ * state store. The test acts as the engine does: it appends entries, applies them once they are
+ * durable, checkpoints, compacts and installs snapshots, with simulated power losses in between.
+ * After each restart it replays the log and compares the state with an oracle.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class CompositionContract {
@@ -49,10 +50,13 @@ public abstract class CompositionContract {
     private static final int RESTARTS = 5;
     private static final int STEPS = 120;
 
-    /** The providers to pair; those that do no file access of their own through FileIo excluded. */
+    /**
+     * Returns the providers to combine. All their file access must go through {@link
+     * io.quorate.spi.storage.FileIo}.
+     */
     protected abstract List<StorageProvider> providers();
 
-    /** Settings that make files of a half small. */
+    /** Returns settings that keep the files of the given provider and part small. */
     protected abstract Map<String, String> smallFileSettings(StorageProvider provider, Part part);
 
     Stream<Arguments> pairs() {
@@ -78,7 +82,7 @@ public abstract class CompositionContract {
                     SimulatedDisk logDisk = new SimulatedDisk();
                     SimulatedDisk stateDisk = new SimulatedDisk();
                     Oracle oracle = new Oracle();
-                    // What keeps nothing has one life only.
+                    // A non-durable backend is run once, without restarts.
                     for (int incarnation = 0;
                             incarnation < (durable ? RESTARTS : 1);
                             incarnation++) {
@@ -93,13 +97,13 @@ public abstract class CompositionContract {
                 });
     }
 
-    /** What was ever told to the log, and what was acknowledged: the oracle. */
+    /** Records all appended entries and the highest acknowledged index. */
     private static final class Oracle {
         private final TreeMap<Long, byte[]> entries = new TreeMap<>();
         private long acknowledged;
-        private long snapshotIndex; // installed last, or about to be
+        private long snapshotIndex; // of the latest install, which may be incomplete
 
-        /** The keys and values that the entries up to an index lead to. */
+        /** Returns the state that results from applying the entries up to {@code index}. */
         TreeMap<byte[], byte[]> stateAt(long index) {
             TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
             entries.headMap(index, true)
@@ -152,7 +156,7 @@ public abstract class CompositionContract {
         } catch (StorageException e) {
             assertTrue(
                     logDisk.isPoweredOff() || stateDisk.isPoweredOff(),
-                    "failed with power on: " + e);
+                    "failed without a power loss: " + e);
         } finally {
             logDisk.powerOffAfter(0);
             stateDisk.powerOffAfter(0);
@@ -161,12 +165,12 @@ public abstract class CompositionContract {
         }
     }
 
-    private static void closeIgnoringFailure(AutoCloseable store) {
+    private static void closeIgnoringFailure(@Nullable AutoCloseable store) {
         if (store == null) return;
         try {
             store.close();
         } catch (StorageException e) {
-            // The power is gone; what counts is what the next open finds.
+            // Expected after a power loss. Only the result of the next open matters.
         } catch (Exception e) {
             throw new AssertionError(e);
         }
@@ -177,11 +181,14 @@ public abstract class CompositionContract {
         long baseIndex = log.baseIndex();
         assertTrue(
                 applied >= baseIndex,
-                "I4: the state is at " + applied + ", the log begins " + baseIndex);
+                "I4: the state is at index "
+                        + applied
+                        + ", but the log's base index is "
+                        + baseIndex);
         assertStateMatches(state, oracle);
         if (applied > log.lastIndex()) {
-            // I5: an install whose reset the crash cut off.
-            assertEquals(oracle.snapshotIndex, applied, "I3: applied what the log does not hold");
+            // I5: the crash occurred between the snapshot install and the log reset.
+            assertEquals(oracle.snapshotIndex, applied, "I3: the state is ahead of the log");
             log.reset(applied, 1);
         }
         oracle.acknowledged = Math.max(oracle.acknowledged, log.baseIndex());
@@ -240,7 +247,7 @@ public abstract class CompositionContract {
         }
     }
 
-    /** Applies entries up to an index, each with its effect as one batch. */
+    /** Applies the entries up to index {@code to} in one batch. */
     private static CompletableFuture<Void> apply(
             RaftLog log, StateStore state, long to, Durability durability) {
         long from = state.applied().index() + 1;
@@ -254,7 +261,9 @@ public abstract class CompositionContract {
         return state.commit(batch, new LogPosition(to, 1), durability);
     }
 
-    /** A snapshot from a leader that is ahead: the entries between never come. */
+    /**
+     * Installs a snapshot that is ahead of the log, so the entries in between are never appended.
+     */
     private static void install(RaftLog log, StateStore state, Oracle oracle, Random random) {
         long snapshotIndex = log.lastIndex() + 1 + random.nextInt(5);
         for (long i = log.lastIndex() + 1; i <= snapshotIndex; i++) {
@@ -275,10 +284,10 @@ public abstract class CompositionContract {
             TreeMap<byte[], byte[]> expected = oracle.stateAt(view.applied().index());
             for (Map.Entry<byte[], byte[]> entry : expected.entrySet()) {
                 assertTrue(cursor.next(), "I2: keys are missing at " + view.applied());
-                assertArrayEquals(entry.getKey(), cursor.key(), "I2: another key");
-                assertArrayEquals(entry.getValue(), cursor.value(), "I2: another value");
+                assertArrayEquals(entry.getKey(), cursor.key(), "I2: wrong key");
+                assertArrayEquals(entry.getValue(), cursor.value(), "I2: wrong value");
             }
-            assertTrue(!cursor.next(), "I2: keys too many at " + view.applied());
+            assertTrue(!cursor.next(), "I2: unexpected keys at " + view.applied());
         }
     }
 }

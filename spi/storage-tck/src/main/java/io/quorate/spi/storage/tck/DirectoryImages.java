@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Copies of a directory tree in memory: the content of each file by its relative path. */
+/**
+ * Utilities for in-memory copies of a directory tree. An image maps the relative path of each file
+ * to its content.
+ */
 final class DirectoryImages {
     private DirectoryImages() {}
 
@@ -21,7 +24,7 @@ final class DirectoryImages {
         return image;
     }
 
-    /** Writes an image to a new directory below {@code parent}, and returns that directory. */
+    /** Writes an image to a new subdirectory of {@code parent} and returns that subdirectory. */
     static Path write(Map<String, byte[]> image, Path parent) throws IOException {
         Path directory = Files.createTempDirectory(parent, "trial");
         for (Map.Entry<String, byte[]> file : image.entrySet()) {

@@ -15,6 +15,7 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What a backend in pure Java, all of whose file access goes through {@link FileIo}, does on a disk
- * that fails: power cuts, I/O errors, flipped bits, short reads.
+ * Fault-injection tests: power loss, torn writes, I/O errors, bit flips and short reads. They
+ * require that all file access of the backend goes through {@link FileIo}.
  */
 public abstract class FaultContract extends SimulatedDiskContract {
     private static final int BIT_FLIP_TRIALS = 300;
@@ -42,9 +43,12 @@ public abstract class FaultContract extends SimulatedDiskContract {
 
     // ---- power loss ----
 
-    /** Everything that a log was told, unit by unit, and how far it has confirmed. */
+    /**
+     * The expected content of a log after each operation, and the futures that acknowledge the
+     * operations.
+     */
     private static final class LogHistory {
-        final List<LogModel> states = new ArrayList<>(); // units.get(0) is the start
+        final List<LogModel> states = new ArrayList<>(); // element 0 is the initial state
         final List<CompletableFuture<Void>> futures = new ArrayList<>();
 
         LogHistory(LogModel start) {
@@ -72,7 +76,8 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     LogModel expected = null;
                     for (int incarnation = 0; incarnation < 4; incarnation++) {
                         LogHistory latest = runLogUntilPowerLoss(disk, random, expected);
-                        // What a kill left counts once it was opened, and not before.
+                        // Unsynced data that survived a kill counts as durable only after the log
+                        // has been reopened.
                         if (latest != null) history = latest;
                         disk = random.nextInt(4) == 0 ? disk.afterKill() : disk.crash(random);
                         if (history != null) expected = assertRecovers(disk, history, random);
@@ -80,8 +85,12 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 });
     }
 
-    /** Runs random steps until the power goes; null when it went before the log was open. */
-    private LogHistory runLogUntilPowerLoss(SimulatedDisk disk, Random random, LogModel expected) {
+    /**
+     * Runs random operations until the power fails. Returns null if it failed before the log was
+     * open.
+     */
+    private LogHistory runLogUntilPowerLoss(
+            SimulatedDisk disk, Random random, @Nullable LogModel expected) {
         disk.powerOffAfter(random.nextInt(random.nextBoolean() ? 30 : 300));
         RaftLog log;
         try {
@@ -89,7 +98,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         } catch (StorageException.CorruptionException e) {
             throw new AssertionError("corruption after a power loss", e);
         } catch (StorageException e) {
-            assertTrue(disk.isPoweredOff(), "open failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "open failed without a power loss: " + e);
             return null;
         }
         LogHistory history = null;
@@ -101,7 +110,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 logStep(log, history, random);
             }
         } catch (StorageException e) {
-            assertTrue(disk.isPoweredOff(), "failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "failed without a power loss: " + e);
         } finally {
             if (history != null) history.futures.forEach(SimulatedDiskContract::awaitCompletion);
             closeIgnoringFailure(log);
@@ -114,19 +123,23 @@ public abstract class FaultContract extends SimulatedDiskContract {
         List<CompletableFuture<Void>> futures = new ArrayList<>();
         LogModel after = before.randomStep(random, log, history.states::add, futures::add);
         if (after == before) return;
-        // A reset is durable on return; a compaction is confirmed by nobody.
+        // A reset is durable on return, whereas a compaction is never acknowledged.
         boolean reset = futures.isEmpty() && after.base() != before.base();
         CompletableFuture<Void> future =
                 futures.isEmpty()
                         ? reset
                                 ? CompletableFuture.completedFuture(null)
-                                : CompletableFuture.failedFuture(new IOException("not a unit"))
+                                : CompletableFuture.failedFuture(
+                                        new IOException("never acknowledged"))
                         : futures.getFirst();
         history.futures.add(future);
         if (random.nextInt(4) == 0) awaitCompletion(future);
     }
 
-    /** Opens the disk and finds the unit it came back to. */
+    /**
+     * Opens a copy of the disk, asserts that the log matches the last acknowledged state or a later
+     * one, and returns its content.
+     */
     private LogModel assertRecovers(SimulatedDisk disk, LogHistory history, Random random) {
         SimulatedDisk probe = disk.copy();
         RaftLog log;
@@ -139,7 +152,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             String difference = "";
             for (int i = history.states.size() - 1; i >= history.acknowledged(); i--) {
                 LogModel state = history.states.get(i);
-                // A compaction after this unit may have taken effect, or not.
+                // A later compaction may or may not have taken effect.
                 LogModel compacted = state.compact(history.states.getLast().compactedIndex());
                 difference =
                         (compacted.lastIndex() < compacted.compactedIndex() ? state : compacted)
@@ -147,7 +160,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 if (difference.isEmpty()) return LogModel.of(log);
             }
             throw new AssertionError(
-                    "came back to no unit in ["
+                    "the recovered log matches no state in ["
                             + history.acknowledged()
                             + ", "
                             + (history.states.size() - 1)
@@ -193,7 +206,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
     }
 
     private StateHistory runStateUntilPowerLoss(
-            SimulatedDisk disk, Random random, StateModel expected) {
+            SimulatedDisk disk, Random random, @Nullable StateModel expected) {
         disk.powerOffAfter(random.nextInt(random.nextBoolean() ? 60 : 600));
         StateStore store;
         try {
@@ -201,7 +214,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         } catch (StorageException.CorruptionException e) {
             throw new AssertionError("corruption after a power loss", e);
         } catch (StorageException e) {
-            assertTrue(disk.isPoweredOff(), "open failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "open failed without a power loss: " + e);
             return null;
         }
         StateHistory history = new StateHistory();
@@ -218,7 +231,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                                 (future, position) -> recordSync(history, future, random));
             }
         } catch (StorageException e) {
-            assertTrue(disk.isPoweredOff(), "failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "failed without a power loss: " + e);
         } finally {
             history.synced.values().forEach(SimulatedDiskContract::awaitCompletion);
             closeIgnoringFailure(store);
@@ -249,7 +262,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 }
             }
             throw new AssertionError(
-                    "came back to no commit from " + history.durable() + " on: " + difference);
+                    "the recovered state matches no commit from "
+                            + history.durable()
+                            + " onward: "
+                            + difference);
         } finally {
             store.close();
         }
@@ -316,7 +332,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     lastDurableCommit = commits.size() - 1;
                 }
             } catch (StorageException.FatalException e) {
-                // In a step that forces by itself.
+                // Thrown by a random step that syncs internally.
             }
             disk.injectFaults((operation, path) -> {});
             closeIgnoringFailure(store);
@@ -336,9 +352,9 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
     }
 
-    // ---- what is not durable yet ----
+    // ---- entries that are not yet durable ----
 
-    /** The disk takes its time with a force until the compaction was refused. */
+    /** Blocks the fsync until the compaction has been rejected. */
     @Test
     void compactRejectsIndexAboveDurableIndex() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -379,10 +395,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     durableState = LogModel.of(log);
                     fatal = tryAppend(log, 1000);
                 } catch (StorageException.FatalException e) {
-                    fatal = e; // in the background, between two appends
+                    fatal = e; // a background thread failed between two appends
                 }
             }
-            assertTrue(fatal != null, "force " + k + " failed and nobody was told");
+            assertTrue(fatal != null, "the failure of fsync " + k + " was not reported");
             disk.injectFaults((operation, path) -> {});
             assertPermanentlyFailed(log);
             closeIgnoringFailure(log);
@@ -391,7 +407,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             assertTrue(
                     lastIndex == durableState.lastIndex()
                             || lastIndex == durableState.lastIndex() + 1,
-                    "the unit is whole or not");
+                    "the failed batch must be either complete or absent");
             reopened.close();
         }
     }
@@ -431,7 +447,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     fatal = true;
                 }
             }
-            assertTrue(fatal, "force " + k + " failed and nobody was told");
+            assertTrue(fatal, "the failure of fsync " + k + " was not reported");
             disk.injectFaults((operation, path) -> {});
             assertPermanentlyFailed(store);
             closeIgnoringFailure(store);
@@ -441,7 +457,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
     }
 
-    /** The next call of each kind works again, and still nothing succeeds. */
+    /** Asserts that every method fails, even though the disk works again. */
     private static void assertPermanentlyFailed(RaftLog log) {
         HardState state = new HardState(9, 9, 0);
         assertThrows(StorageException.FatalException.class, () -> log.append(List.of(), state));
@@ -468,7 +484,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         assertThrows(StorageException.FatalException.class, store::verify);
     }
 
-    /** The k-th call of a kind, counted from here, fails once. */
+    /** Makes the k-th following operation of the given kind fail once. Returns the countdown. */
     private static AtomicInteger failOnce(SimulatedDisk disk, Operation kind, int k) {
         AtomicInteger countdown = new AtomicInteger(k);
         disk.injectFaults((operation, path) -> {
@@ -485,7 +501,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         Seeds.forEachFaultPoint(k -> runLogWithErrorAt(operation, k));
     }
 
-    /** False when no call failed, for there were not so many. */
+    /** Returns false if no error was injected because the run had too few such operations. */
     private boolean runLogWithErrorAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
         AtomicInteger countdown = failOnce(disk, operation, k);
@@ -578,7 +594,8 @@ public abstract class FaultContract extends SimulatedDiskContract {
                         RaftLog reopened = openLog(corrupted);
                         try {
                             difference = model.difference(reopened);
-                            // Not to be told from a torn write: the unit that was forced last.
+                            // Corruption of the last synced batch is indistinguishable from a torn
+                            // write.
                             if (reopened.lastIndex() == 119) {
                                 difference = "";
                                 lastBatchLost.incrementAndGet();
@@ -594,7 +611,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 });
         assertTrue(
                 lastBatchLost.get() < Seeds.scaled(BIT_FLIP_TRIALS) / 10,
-                lastBatchLost + " hit the last unit");
+                lastBatchLost + " trials lost the last batch");
     }
 
     @Test
@@ -627,7 +644,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                         detected.incrementAndGet();
                     }
                 });
-        assertTrue(detected.get() > 0, "no flip was ever noticed");
+        assertTrue(detected.get() > 0, "no bit flip was detected");
     }
 
     private static void flipRandomBit(SimulatedDisk disk, Random random) {

@@ -39,8 +39,9 @@ final class FileLossInjector {
     }
 
     /**
-     * Learns record boundaries without knowing the format: call it before and after a durable
-     * write. The write began at the first changed byte of a file, or at the aligned offset before.
+     * Learns record boundaries without knowing the file format. Call this before and after a
+     * durable write: the write began at the first changed byte of a file, or at the preceding
+     * aligned offset.
      */
     void observe(Path storeDirectory) throws IOException {
         Map<String, byte[]> current;
@@ -63,7 +64,7 @@ final class FileLossInjector {
     }
 
     /**
-     * Applies every loss to a copy of a store that is not open.
+     * Applies every kind of loss to copies of a closed store and verifies each copy.
      *
      * @param verifier opens a directory, asserts that it holds all acknowledged data, and closes it
      */
@@ -87,13 +88,16 @@ final class FileLossInjector {
         boundaries.clear();
         assertTrue(image.containsKey(FORMAT_MARKER), "a store must write its " + FORMAT_MARKER);
         runTrial(
-                "all but the stamp deleted",
+                "all files except the format marker deleted",
                 Map.of(FORMAT_MARKER, image.get(FORMAT_MARKER)),
                 verifier);
         Seeds.forEachSeed(RANDOM_LOSSES, seed -> loseSeveral(image, new Random(seed), verifier));
     }
 
-    /** The stamp stays: the server, not the store, rejects a directory without one. */
+    /**
+     * Deletes or truncates random files. The format marker is kept, because it is the server that
+     * rejects a directory without one.
+     */
     private void loseSeveral(TreeMap<String, byte[]> image, Random random, Consumer<Path> verifier)
             throws IOException {
         Map<String, byte[]> corrupted = new TreeMap<>();
@@ -124,8 +128,12 @@ final class FileLossInjector {
             verifier.accept(path);
         } catch (StorageException.CorruptionException e) {
             String message = e.getMessage();
-            assertTrue(message.contains(path.toString()), "names no file: " + message);
-            assertTrue(message.contains("restore"), "recommends no restore: " + message);
+            assertTrue(
+                    message.contains(path.toString()),
+                    "the message does not name the directory: " + message);
+            assertTrue(
+                    message.contains("restore"),
+                    "the message does not recommend a restore: " + message);
             // A supervisor restarts the member; the failed open must not have hidden the loss.
             assertThrows(StorageException.CorruptionException.class, () -> verifier.accept(path));
         }

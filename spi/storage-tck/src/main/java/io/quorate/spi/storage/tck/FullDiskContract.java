@@ -28,15 +28,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What a backend in pure Java, all of whose file access goes through {@link FileIo}, does while the
- * disk is full: it refuses with NoSpace as often as it is asked, loses nothing, reports nothing,
- * and goes on by itself when there is room.
+ * Full-disk tests. While the disk is full, a backend must fail writes with {@link
+ * StorageException.NoSpaceException}, lose no data and report no fatal failure. It must resume
+ * without a restart once space is available. The tests require that all file access of the backend
+ * goes through {@link FileIo}.
  */
 public abstract class FullDiskContract extends SimulatedDiskContract {
-    /** How often the full disk is tried again. */
+    /** Number of times that an operation is attempted while the disk is full. */
     private static final int ATTEMPTS = 5;
 
-    /** From the k-th on, calls that need space find none. */
+    /** Makes all allocating operations fail, starting with the k-th. */
     private static void failAllocationsAfter(SimulatedDisk disk, int k) {
         AtomicInteger countdown = new AtomicInteger(k);
         disk.injectFaults((operation, path) -> {
@@ -44,7 +45,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         });
     }
 
-    /** No write finds space, as on a file system that copies what is overwritten. */
+    /** Makes all writes fail, including overwrites, as on a full copy-on-write file system. */
     private static void failAllWrites(SimulatedDisk disk) {
         disk.injectFaults((operation, path) -> {
             if (operation.allocates() || operation == Operation.OVERWRITE) throw diskFull();
@@ -59,7 +60,10 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         return new FileIo.DiskFullException("no space (simulated)", null);
     }
 
-    /** The k-th call of a kind finds no space, counted from here; the next one does. */
+    /**
+     * Makes the k-th following operation of the given kind fail once with a full disk. Returns the
+     * countdown.
+     */
     private static AtomicInteger failOnce(SimulatedDisk disk, Operation kind, int k) {
         AtomicInteger countdown = new AtomicInteger(k);
         disk.injectFaults((operation, path) -> {
@@ -68,13 +72,13 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         return countdown;
     }
 
-    /** Waits for a unit; a full disk may refuse it, and nothing else. */
+    /** Waits for an append and rethrows its failure. */
     private static void awaitDurable(CompletableFuture<Void> future) {
         awaitCompletion(future);
         if (future.isCompletedExceptionally()) throw (StorageException) future.exceptionNow();
     }
 
-    // ---- the log ----
+    // ---- Raft log ----
 
     @Test
     @Tag("T22")
@@ -90,7 +94,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
                 before = LogModel.of(log);
                 failure = tryAppend(log, 3000);
             }
-            assertNotNull(failure, "the log grew without end on a full disk");
+            assertNotNull(failure, "appends never failed on a full disk");
             assertRejectsAppends(log, before);
             freeSpace(disk);
             assertResumes(log, disk);
@@ -117,7 +121,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         Seeds.forEachFaultPoint(k -> runLogWithNoSpaceAt(operation, k));
     }
 
-    /** False when no call was refused, for there were not so many. */
+    /** Returns false if no failure was injected because the run had too few such operations. */
     private boolean runLogWithNoSpaceAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
         TestStorageEnv env = logEnv(disk);
@@ -153,7 +157,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         }
     }
 
-    /** Appends more and finds all of it after the next open. */
+    /** Appends more entries and asserts that they survive a reopen. */
     private void assertResumes(RaftLog log, SimulatedDisk disk) {
         fillLog(log, 40);
         LogModel after = LogModel.of(log);
@@ -223,7 +227,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         assertEquals(List.of(), env.reportedFailures());
     }
 
-    // ---- the state ----
+    // ---- state store ----
 
     @Test
     @Tag("T22")
@@ -243,11 +247,11 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
                     if (!commitAndSync(store, new WriteBatch(), next)) failures++;
                 } catch (StorageException.NoSpaceException e) {
                     failures++;
-                    continue; // with nothing taken
+                    continue; // the commit had no effect
                 }
                 model = new StateModel(next, model.keyspaces());
             }
-            assertEquals(ATTEMPTS, failures, "forced on a full disk");
+            assertEquals(ATTEMPTS, failures, "a sync succeeded on a full disk");
             model.assertMatches(store, random);
             freeSpace(disk);
             for (int i = 0; i < 20; i++) model = model.randomStep(random, store);
@@ -268,7 +272,10 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         Seeds.forEachFaultPoint(k -> runStateWithNoSpaceAt(operation, k));
     }
 
-    /** Commits, forces, defragmentations and installs; false as {@link #runLogWithNoSpaceAt}. */
+    /**
+     * Runs random commits, syncs, defragmentations and installs. The result is as for {@link
+     * #runLogWithNoSpaceAt}.
+     */
     private boolean runStateWithNoSpaceAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
         TestStorageEnv env = stateEnv(disk);
@@ -304,8 +311,8 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     }
 
     /**
-     * Commits fit, but not a second copy of what there is: a backend that merges files, or collects
-     * garbage, must do without.
+     * Leaves enough space for commits but not for a second copy of the data, so SSTable compaction
+     * or garbage collection cannot run.
      */
     @Test
     @Tag("T22")
@@ -337,8 +344,8 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     }
 
     /**
-     * What works in the background may have taken the room, and keep it until the next force: then
-     * somebody makes some more.
+     * Grants space for one commit and retries until it is durable. Background work may take that
+     * space and hold it until the next sync, so each retry grants more.
      */
     private static void commitWithLimitedSpace(
             SimulatedDisk disk, StateStore store, WriteBatch batch, LogPosition position) {
@@ -348,11 +355,13 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             disk.setCapacity(disk.totalBytes() + 200_000);
             try {
                 if (commitAndSync(store, pending, position)) return;
-                pending = new WriteBatch(); // it is visible, and any later force is for all
+                pending =
+                        new WriteBatch(); // the batch is already visible, and the next sync covers
+                // it
             } catch (StorageException.NoSpaceException e) {
-                // Nothing was taken.
+                // The commit had no effect.
             }
-            assertTrue(System.nanoTime() < deadline, "no room for a commit");
+            assertTrue(System.nanoTime() < deadline, "timed out waiting for space for a commit");
         }
     }
 
@@ -360,7 +369,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         return new LogPosition(model.applied().index() + 1, model.applied().term());
     }
 
-    /** Whether the batch is durable; it is visible in any case. */
+    /** Commits a batch and returns whether it became durable. It is visible in either case. */
     private static boolean commitAndSync(StateStore store, WriteBatch batch, LogPosition position) {
         return awaitDurableOrNoSpace(store.commit(batch, position, Durability.SYNC));
     }

@@ -27,10 +27,11 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * A state far larger than the heap comes in, in a process of its own, and the process is killed on
- * the way: the next open finds the old state or the new one, whole, and no leftovers.
+ * Snapshot installation tests. A child process installs a snapshot that is much larger than its
+ * heap, and is killed partway through. The next open must find either the complete old state or the
+ * complete new state, and no leftover files.
  *
- * <p>{@code -Dstorage.scale=K} makes the state K times as large as 96 MiB.
+ * <p>The snapshot has 96 MiB; {@code -Dstorage.scale=K} multiplies that by K.
  */
 public abstract class InstallContract {
     static final int VALUE_BYTES = 8 << 10;
@@ -40,18 +41,25 @@ public abstract class InstallContract {
 
     @TempDir Path directory;
 
-    /** The provider under test: public, with a public constructor, as the child names its class. */
+    /**
+     * Returns the provider under test. Its class and no-argument constructor must be public,
+     * because the child process instantiates it by name.
+     */
     protected abstract StorageProvider provider();
 
-    /** Settings that fit a heap of {@value #HEAP_MIB} MiB. */
+    /** Returns settings that fit a heap of {@value #HEAP_MIB} MiB. */
     protected Map<String, String> smallHeapSettings() {
         return Map.of();
     }
 
     @BeforeEach
     final void assumeStateIsOnDisk() {
-        assumeTrue(provider().parts().contains(StorageProvider.Part.STATE), "holds no state");
-        assumeFalse(provider().capabilities().stateInHeap(), "holds its state in the heap");
+        assumeTrue(
+                provider().parts().contains(StorageProvider.Part.STATE),
+                "the provider has no state store");
+        assumeFalse(
+                provider().capabilities().stateInHeap(),
+                "the provider keeps its state on the heap");
     }
 
     private static long recordCount() {
@@ -83,7 +91,7 @@ public abstract class InstallContract {
     void installsSnapshotLargerThanHeap() throws Exception {
         writeOldState();
         WriterProcess child = startInstall();
-        assertEquals(0, child.waitForExit(), "the child failed: see its errors");
+        assertEquals(0, child.waitForExit(), "the child process failed; see its stderr");
         assertTrue(verifyAndCheckInstalled());
     }
 
@@ -95,7 +103,8 @@ public abstract class InstallContract {
         Random random = new Random();
         for (int i = 0; i < 6; i++) {
             WriterProcess child = startInstall();
-            // The child prints a line for each hundredth part, one when it commits, and one after.
+            // The child prints one line per percent of progress, one before the commit and one
+            // after it.
             child.killAfterLines(i < 3 ? 1 + random.nextInt(100) : 101);
             if (verifyAndCheckInstalled()) return;
             assertTrue(diskBytes() < before + (1 << 20), "leftovers: " + diskBytes());
@@ -115,7 +124,7 @@ public abstract class InstallContract {
         }
     }
 
-    /** Checks every key of whichever state is there. */
+    /** Verifies every key of the old or the new state, and returns true if it is the new one. */
     private boolean verifyAndCheckInstalled() {
         StateStore store = open();
         try (ReadView view = store.view();
@@ -127,12 +136,12 @@ public abstract class InstallContract {
                 assertArrayEquals(WriterProcess.key(i), cursor.key());
                 assertArrayEquals(installed ? value(i) : WriterProcess.data(i), cursor.value());
             }
-            assertTrue(!cursor.next(), "keys too many");
+            assertTrue(!cursor.next(), "unexpected keys");
             try (Cursor concurrentWrites =
                     view.cursor(StateStoreContract.META, null, null, false)) {
                 assertTrue(
                         !installed || !concurrentWrites.next(),
-                        "a commit to the old state is in the new one");
+                        "a commit to the old state leaked into the new state");
             }
             return installed;
         } finally {

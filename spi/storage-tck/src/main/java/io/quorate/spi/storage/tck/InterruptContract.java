@@ -24,18 +24,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Threads that call the store are interrupted all the time, on real files, whose channels Java
- * closes on an interrupt: what was acknowledged is there after a reopen, and nothing is poisoned.
+ * Interrupt tests on real files, whose NIO channels close when a calling thread is interrupted.
+ * While callers are interrupted continuously, the store must remain usable, and acknowledged writes
+ * must survive a reopen.
  */
 public abstract class InterruptContract {
     private static final int WRITES = 300;
 
     @TempDir Path directory;
 
-    /** The provider under test, a durable one. */
+    /** Returns the provider under test, which must be durable. */
     protected abstract StorageProvider provider();
 
-    /** Settings that make files of a half small. */
+    /** Returns settings that keep the files of the given part small. */
     protected Map<String, String> smallFileSettings(Part part) {
         return Map.of();
     }
@@ -44,7 +45,7 @@ public abstract class InterruptContract {
         return TestStorageEnv.forDirectory(directory).with(smallFileSettings(part));
     }
 
-    /** Interrupts this thread, at no particular moments, as long as the body runs. */
+    /** Runs {@code body} while another thread interrupts the current thread continuously. */
     private static void runWithInterrupts(Runnable body) throws InterruptedException {
         Thread target = Thread.currentThread();
         AtomicBoolean done = new AtomicBoolean();
@@ -66,7 +67,7 @@ public abstract class InterruptContract {
                 try {
                     interrupter.join();
                 } catch (InterruptedException e) {
-                    // The last shot, which is what this waits out.
+                    // A final interrupt arrived; keep waiting for the interrupter to exit.
                 }
             }
             Thread.interrupted();
@@ -75,7 +76,8 @@ public abstract class InterruptContract {
 
     @Test
     void acknowledgedAppendsSurviveInterrupts() throws InterruptedException {
-        Assumptions.assumeTrue(provider().parts().contains(Part.LOG), "holds no log");
+        Assumptions.assumeTrue(
+                provider().parts().contains(Part.LOG), "the provider has no Raft log");
         RaftLog log = provider().openLog(env(Part.LOG));
         runWithInterrupts(() -> {
             for (int i = 1; i <= WRITES; i++) {
@@ -96,7 +98,8 @@ public abstract class InterruptContract {
 
     @Test
     void syncedCommitsSurviveInterrupts() throws InterruptedException {
-        Assumptions.assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
+        Assumptions.assumeTrue(
+                provider().parts().contains(Part.STATE), "the provider has no state store");
         StateStore store = provider().openState(env(Part.STATE));
         byte[] value = new byte[2000];
         new Random(3).nextBytes(value);

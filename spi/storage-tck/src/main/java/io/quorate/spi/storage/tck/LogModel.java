@@ -8,6 +8,8 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -15,10 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * What a log should hold after a unit: the oracle of the random tests. Immutable.
+ * An immutable model of the expected content of a Raft log, used as the oracle in randomized tests.
  *
- * @param base index before the first of {@code entries}, which are all that a crash may bring back
- * @param compactedIndex how far compaction went
+ * @param base the index before the first of {@code entries}, which include compacted entries that
+ *     may reappear after a crash
+ * @param compactedIndex the highest index passed to {@code compact}
  */
 record LogModel(
         long base,
@@ -42,7 +45,7 @@ record LogModel(
         return index == base ? baseTerm : entries.get((int) (index - base - 1)).term();
     }
 
-    LogModel append(List<LogEntry> added, HardState stateOrNull) {
+    LogModel append(List<LogEntry> added, @Nullable HardState stateOrNull) {
         List<LogEntry> next = entries;
         if (!added.isEmpty()) {
             int kept = (int) (added.getFirst().index() - base - 1);
@@ -68,14 +71,18 @@ record LogModel(
         return new LogModel(base, baseTerm, compactedIndex, entries, hardState, newIdentity);
     }
 
-    /** Does something that is allowed to the log and says what it should hold then. */
+    /**
+     * Performs a random valid operation on the log, waits for it, and returns the updated model.
+     */
     LogModel randomStep(Random random, RaftLog log) {
         return randomStep(random, log, model -> {}, CompletableFuture::join);
     }
 
     /**
-     * @param onAttempt gets what the log should hold, before the log is asked
-     * @param onAppend gets the future of a unit; the caller chooses when to wait for it
+     * Performs a random valid operation on the log and returns the updated model.
+     *
+     * @param onAttempt receives the updated model before the operation is attempted
+     * @param onAppend receives the future of an append; the caller decides when to wait for it
      */
     LogModel randomStep(
             Random random,
@@ -123,14 +130,14 @@ record LogModel(
         int count = 1 + random.nextInt(6);
         for (int i = 0; i < count; i++) {
             byte[] data = new byte[random.nextInt(random.nextInt(8) == 0 ? 3000 : 300)];
-            // Zeros too: they look like what a fresh segment is filled with.
+            // Some payloads are all zeros, like the preallocated part of a segment.
             if (random.nextInt(4) > 0) random.nextBytes(data);
             added.add(new LogEntry(first + i, hardState.term(), random.nextInt(3), data));
         }
         return added;
     }
 
-    /** The log holds exactly this, but a crash may have brought compacted entries back. */
+    /** Asserts that the log matches this model and has applied every compaction. */
     void assertMatches(RaftLog log) {
         String difference = difference(log);
         assertTrue(difference.isEmpty(), difference);
@@ -138,8 +145,8 @@ record LogModel(
     }
 
     /**
-     * What differs, empty when nothing does; the base may lie anywhere up to {@link
-     * #compactedIndex}.
+     * Describes the first difference between the log and this model, or returns an empty string.
+     * The log's base index may be anywhere from {@link #base} to {@link #compactedIndex}.
      */
     String difference(RaftLog log) {
         if (log.lastIndex() != lastIndex()) {

@@ -14,6 +14,7 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,24 +31,29 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The laws of {@link RaftLog} inside one life of a log. A provider subclasses this. */
+/**
+ * Functional tests of the {@link RaftLog} contract, without restarts. Every provider of a Raft log
+ * extends this class.
+ */
 public abstract class RaftLogContract {
     private static final long TIMEOUT_SECONDS = 60;
 
     @TempDir Path directory;
-    private RaftLog log;
+    private @Nullable RaftLog log;
 
-    /** The provider under test. */
+    /** Returns the provider under test. */
     protected abstract StorageProvider provider();
 
-    /** Settings that make files small, so that a test sees many of them. */
+    /** Returns settings that keep files small, so that the tests span many files. */
     protected Map<String, String> smallFileSettings() {
         return Map.of();
     }
 
     @BeforeEach
     void openLog() {
-        assumeTrue(provider().parts().contains(StorageProvider.Part.LOG), "holds no log");
+        assumeTrue(
+                provider().parts().contains(StorageProvider.Part.LOG),
+                "the provider has no Raft log");
         log = provider().openLog(TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
     }
 
@@ -234,13 +240,15 @@ public abstract class RaftLogContract {
         }
         callbacks.forEach(RaftLogContract::await);
         assertEquals(
-                List.of(), List.copyOf(outOfOrder), "complete before the unit in front of them");
+                List.of(),
+                List.copyOf(outOfOrder),
+                "these appends completed before their predecessor");
         assertEquals(500, log.durableIndex());
     }
 
     /**
-     * The thread that has the turn writes, and sees what all threads before it wrote; the others
-     * read.
+     * Threads write in round-robin order while the others read. Each writer must see all earlier
+     * writes.
      */
     @Test
     void acceptsSerializedWritesFromMultipleThreads() throws InterruptedException {
@@ -268,7 +276,7 @@ public abstract class RaftLogContract {
                                     }
                                 } catch (Throwable e) {
                                     failures.add(e);
-                                    // Nobody waits for a turn that does not come.
+                                    // Release the other threads.
                                     step.set(Integer.MAX_VALUE);
                                 }
                             }));
@@ -310,7 +318,7 @@ public abstract class RaftLogContract {
         await(done);
     }
 
-    /** Three entries; now and then the log is cut, or its uncommitted end replaced. */
+    /** Appends three entries. Some steps also compact the log or replace its uncommitted suffix. */
     private void writeStep(int step, Queue<CompletableFuture<Void>> appended) {
         long first = 3L * step + 1;
         assertEquals(first - 1, log.lastIndex());
@@ -331,12 +339,15 @@ public abstract class RaftLogContract {
         for (int i = 1; i <= 200; i++) {
             CompletableFuture<Void> before = log.append(entries(i, i, 1), null);
             await(log.append(List.of(), null));
-            assertTrue(before.isDone(), "unit " + i);
+            assertTrue(before.isDone(), "append " + i);
             assertEquals(i, log.durableIndex());
         }
     }
 
-    /** As a raft loop does whose turn is taken by the thread that brings it the completion. */
+    /**
+     * The engine does this when it runs the Raft event loop inline on the thread that completes an
+     * append.
+     */
     @Test
     void allowsAppendFromCompletionCallback() {
         int batches = 200;
@@ -362,7 +373,7 @@ public abstract class RaftLogContract {
         }
     }
 
-    /** An entry becomes a batch of the state; with files as they are in use. */
+    /** Uses the default settings. A single entry can become an entire state store batch. */
     @Test
     void acceptsEntryOfMaximumBatchSize(@TempDir Path storeDirectory) {
         RaftLog large = provider().openLog(TestStorageEnv.forDirectory(storeDirectory));
@@ -416,10 +427,12 @@ public abstract class RaftLogContract {
         for (int round = 0; round < 20; round++) appendAndCompact();
         long bound = 3 * log.sizeOnDisk() + (1 << 20);
         for (int round = 0; round < 40; round++) appendAndCompact();
-        // What cleans up in the background may come later, but it comes.
+        // Background cleanup may lag, but must catch up eventually.
         int extraRounds = 0;
         while (log.sizeOnDisk() > bound && extraRounds++ < 1000) appendAndCompact();
-        assertTrue(log.sizeOnDisk() <= bound, log.sizeOnDisk() + " bytes, above " + bound);
+        assertTrue(
+                log.sizeOnDisk() <= bound,
+                log.sizeOnDisk() + " bytes on disk exceed the bound of " + bound);
     }
 
     private void appendAndCompact() {

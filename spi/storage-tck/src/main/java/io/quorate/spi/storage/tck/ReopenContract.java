@@ -34,17 +34,23 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * What a durable backend finds when it is opened again, after a close and after a kill, also when
- * files were truncated or deleted in between.
+ * Recovery tests for durable backends: reopening after a clean close, after SIGKILL, and after
+ * files were truncated or deleted.
  */
 public abstract class ReopenContract {
     private static final int KILLS = 5;
     private static final int REOPENS = 100;
 
-    /** What an engine may write about an open, in files that it replaces later. */
+    /**
+     * Allowance for metadata that a storage engine writes on each open, in files that it later
+     * replaces.
+     */
     private static final int METADATA_SLACK_BYTES = 200_000;
 
-    /** Sizes of a store that loses files: a single file, the next fsync, and several files. */
+    /**
+     * Store sizes, in writes, at which files are lost: a single file, one more fsync, and several
+     * files.
+     */
     private static final List<Long> WRITES_BEFORE_LOSS = List.of(1L, 2L, 40L);
 
     private static final int VALUE_BYTES = 4000;
@@ -52,15 +58,18 @@ public abstract class ReopenContract {
 
     @TempDir Path directory;
 
-    /** The provider under test: public, with a public constructor, as the child names its class. */
+    /**
+     * Returns the provider under test. Its class and no-argument constructor must be public,
+     * because a child process instantiates it by name.
+     */
     protected abstract StorageProvider provider();
 
-    /** Settings that make files of the log small. */
+    /** Returns settings that keep the files of the Raft log small. */
     protected Map<String, String> smallLogSettings() {
         return Map.of();
     }
 
-    /** Settings that make files of the state small. */
+    /** Returns settings that keep the files of the state store small. */
     protected Map<String, String> smallStateSettings() {
         return Map.of();
     }
@@ -83,9 +92,10 @@ public abstract class ReopenContract {
         return provider().openState(TestStorageEnv.forDirectory(path).with(smallStateSettings()));
     }
 
-    /** A test of a half that the provider does not have is not run. */
+    /** Skips the test if the provider does not implement the part. */
     private void assumePart(Part part) {
-        assumeTrue(provider().parts().contains(part), () -> "holds no " + part);
+        assumeTrue(
+                provider().parts().contains(part), () -> "the provider does not implement " + part);
     }
 
     @Test
@@ -205,7 +215,7 @@ public abstract class ReopenContract {
         StateStore store = openState();
         store.commit(singlePut("a"), new LogPosition(1, 1), Durability.SYNC).join();
         long before = diskBytes();
-        // Not closed by us: the store's close is what a crash would leave out.
+        // Deliberately left open, as it would be after a crash.
         var install = store.beginInstall(new LogPosition(50, 2));
         byte[] value = new byte[100_000];
         for (int i = 0; i < 40; i++) {
@@ -215,7 +225,7 @@ public abstract class ReopenContract {
         store.close();
         store = openState();
         assertEquals(new LogPosition(1, 1), store.applied());
-        // Four megabytes were fed.
+        // The installer received 4 MB, which must be gone.
         assertTrue(
                 diskBytes() <= before + METADATA_SLACK_BYTES,
                 diskBytes() + " bytes after " + before);
@@ -294,22 +304,27 @@ public abstract class ReopenContract {
         }
     }
 
-    /** Checks a log that a killed child wrote. */
+    /** Verifies a log that a killed {@link WriterProcess} wrote. */
     private static void assertContainsAcknowledged(RaftLog log, long acknowledged) {
-        assertTrue(log.lastIndex() >= acknowledged, log.lastIndex() + " of " + acknowledged);
+        assertTrue(
+                log.lastIndex() >= acknowledged,
+                "recovered " + log.lastIndex() + " of " + acknowledged + " acknowledged entries");
         assertTrue(acknowledged > 0);
         long from = log.baseIndex() + 1;
         for (LogEntry entry : log.read(from, log.lastIndex() + 1, Long.MAX_VALUE)) {
             assertArrayEquals(WriterProcess.data(entry.index()), entry.data());
         }
-        // A unit is an entry and its hard state: both or none.
+        // Each batch is an entry plus a hard state that votes for its index, so this checks
+        // atomicity.
         assertEquals(log.lastIndex(), log.hardState().vote());
     }
 
-    /** Checks a state that a killed child wrote. */
+    /** Verifies a state store that a killed {@link WriterProcess} wrote. */
     private static void assertContainsAcknowledged(StateStore store, long acknowledged) {
         long appliedIndex = store.applied().index();
-        assertTrue(appliedIndex >= acknowledged, appliedIndex + " of " + acknowledged);
+        assertTrue(
+                appliedIndex >= acknowledged,
+                "recovered " + appliedIndex + " of " + acknowledged + " acknowledged commits");
         store.verify();
         try (ReadView view = store.view()) {
             for (long n = 1; n <= appliedIndex; n++) {
@@ -323,7 +338,7 @@ public abstract class ReopenContract {
 
     // ---- truncated and missing files ----
 
-    /** The server takes a directory without a stamp for one that was never used, or was lost. */
+    /** The server treats a directory without a format marker as never used or lost. */
     @Test
     void firstOpenWritesFormatMarker() throws IOException {
         for (Part part : provider().parts()) {
@@ -377,7 +392,7 @@ public abstract class ReopenContract {
             StateModel model;
             try (StateStore store = openState(storeDirectory)) {
                 for (long i = store.applied().index() + 1; i <= last; i++) {
-                    // The first commit has no rows: its position alone must not be lost either.
+                    // The first commit has no records, but its position must not be lost either.
                     WriteBatch batch = new WriteBatch();
                     byte[] value = RaftLogContract.entry(i, 1, VALUE_BYTES).data();
                     if (i > 1) batch.put(StateStoreContract.KEYS, WriterProcess.key(i), value);

@@ -1,17 +1,18 @@
 package io.quorate.spi.storage.tck;
 
+import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
 import java.util.Random;
 
 /**
- * Seeds of random tests. {@code -Dstorage.seed=N} replays one; {@code -Dstorage.scale=K} runs K
- * times as many.
+ * Runs randomized tests with reproducible seeds. {@code -Dstorage.seed=N} replays one seed, and
+ * {@code -Dstorage.scale=K} runs K times as many.
  */
 final class Seeds {
-    private static final Long REPLAY_SEED = Long.getLong("storage.seed");
+    private static final @Nullable Long REPLAY_SEED = Long.getLong("storage.seed");
 
-    /** Far apart, for neighbouring seeds begin with nearly the same random numbers. */
+    /** Keeps seeds far apart, because adjacent seeds produce nearly identical first values. */
     private static final long SEED_STRIDE = 0x9e37_79b9_7f4a_7c15L;
 
     private Seeds() {}
@@ -20,14 +21,17 @@ final class Seeds {
         return count * Integer.getInteger("storage.scale", 1);
     }
 
-    /** Whether a story reached its k-th call, at which something failed. */
+    /**
+     * A scenario that injects a fault at its k-th operation, and returns whether it got that far.
+     */
     interface FaultScenario {
         boolean runWithFaultAt(int k) throws Exception;
     }
 
     /**
-     * Lets each call fail in turn, the first of them k = 0, until a story ends before. A short run
-     * leaves out more and more of them, others in each run; a failure names its k.
+     * Runs a scenario for increasing k, starting at 0, until it ends before its k-th operation. At
+     * the default scale, k advances in growing random steps, so different runs cover different
+     * values. A failure reports its k as the seed.
      */
     static void forEachFaultPoint(FaultScenario scenario) {
         if (REPLAY_SEED != null) {
@@ -42,12 +46,15 @@ final class Seeds {
         }
     }
 
-    /** A body that gets a seed and may throw anything. */
+    /** A test body that takes a seed. */
     interface SeededTest {
         void run(long seed) throws Exception;
     }
 
-    /** Runs the body with {@code count} fresh seeds; a failure names its seed. */
+    /**
+     * Runs the body with {@code count} random seeds, multiplied by the scale. A failure reports its
+     * seed.
+     */
     static void forEachSeed(int count, SeededTest body) {
         if (REPLAY_SEED != null) {
             run(REPLAY_SEED, body);
@@ -61,7 +68,7 @@ final class Seeds {
         try {
             body.run(seed);
         } catch (TestAbortedException e) {
-            // Skipped, which no seed changes.
+            // A failed assumption skips the test for all seeds.
             throw e;
         } catch (Exception | AssertionError e) {
             throw new AssertionError("replay with -Dstorage.seed=" + seed + ": " + e, e);

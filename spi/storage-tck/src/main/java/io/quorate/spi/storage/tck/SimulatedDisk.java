@@ -3,6 +3,8 @@ package io.quorate.spi.storage.tck;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,19 +22,18 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A disk in memory that loses what was not forced. {@link #crash} gives a disk as a power cut could
- * leave it:
+ * An in-memory {@link FileIo} that loses unsynced data. {@link #crash} returns a state that a power
+ * loss could leave behind:
  *
  * <ul>
- *   <li>of the 512-byte sectors of a file written since its last force, any subset is there;
- *   <li>a length changed since then is the old or the new one;
- *   <li>of the creations, renames and deletions in a directory since its last force, any subset
- *       happened, each as a whole.
+ *   <li>Any subset of the 512-byte sectors written since a file's last sync survives.
+ *   <li>A file length that changed since the last sync has either its old or its new value.
+ *   <li>Any subset of the creations, renames and deletions since a directory's last sync survives;
+ *       each is atomic.
  * </ul>
  *
- * <p>It also fails on demand: see {@link #injectFaults}, {@link #setCapacity}, {@link
- * #powerOffAfter}, {@link #shortReads}. A write that fails may have written its first bytes. Safe
- * for several threads.
+ * <p>Faults are injected with {@link #injectFaults}, {@link #setCapacity}, {@link #powerOffAfter}
+ * and {@link #shortReads}. A failed write may have written a prefix of its data. Thread-safe.
  */
 public final class SimulatedDisk implements FileIo {
     private static final int SECTOR_BYTES = 512;
@@ -42,21 +43,21 @@ public final class SimulatedDisk implements FileIo {
     private final Map<Path, List<DirectoryChange>> pending = new HashMap<>(); // by directory
     private final Set<Path> locks = new HashSet<>();
     private FaultInjector fault = (operation, path) -> {};
-    private Random shortReads; // or null
+    private @Nullable Random shortReads; // null if disabled
     private final Random partialWrites = new Random(1);
     private long capacityBytes = Long.MAX_VALUE;
-    private final List<Write> unsynced = new ArrayList<>(); // in order
+    private final List<Write> unsynced = new ArrayList<>(); // in write order
     private long remainingOperations = Long.MAX_VALUE;
     private boolean poweredOff;
 
-    /** The calls that can fail. */
+    /** The operations at which a fault can be injected. */
     public enum Operation {
         CREATE,
         OPEN,
         READ,
-        /** A write into bytes that the file has already. */
+        /** A write within the current length of a file. */
         OVERWRITE,
-        /** A write that makes the file longer. */
+        /** A write that extends a file. */
         EXTEND,
         PREALLOCATE,
         TRUNCATE,
@@ -65,18 +66,18 @@ public final class SimulatedDisk implements FileIo {
         DELETE,
         SYNC_DIRECTORY;
 
-        /** Whether a full disk can refuse it. */
+        /** Returns whether the operation allocates space, and therefore fails on a full disk. */
         public boolean allocates() {
             return this == CREATE || this == EXTEND || this == PREALLOCATE || this == RENAME;
         }
 
-        /** Whether it makes something durable. */
+        /** Returns whether the operation is an fsync of a file or a directory. */
         public boolean isSync() {
             return this == SYNC || this == SYNC_DIRECTORY;
         }
     }
 
-    /** Asked before each call; what it throws is the outcome of the call. */
+    /** A hook that runs before each operation. An exception that it throws fails the operation. */
     public interface FaultInjector {
         void before(Operation operation, Path path) throws IOException;
     }
@@ -115,10 +116,10 @@ public final class SimulatedDisk implements FileIo {
                     : array;
         }
 
-        /** What a power cut leaves, as if it had been forced. */
+        /** Returns a fully synced copy with content that a power loss could leave. */
         Inode afterCrash(Random random) {
             Inode result = new Inode();
-            // Often all or nothing: the corner cases of any subset.
+            // Modes 0 and 1 keep all and none of the unsynced data, the two boundary cases.
             int mode = random.nextInt(4);
             boolean newSize = mode == 0 || mode != 1 && random.nextBoolean();
             result.size = newSize ? size : syncedSize;
@@ -142,59 +143,69 @@ public final class SimulatedDisk implements FileIo {
 
     private record Write(Inode inode, int position, byte[] bytes) {}
 
-    /** Names that go and names that come, together. */
-    private record DirectoryChange(Path removed, Path added, Inode inode) {
+    /** An atomic change to a directory: a name removed, a name added, or both for a rename. */
+    private record DirectoryChange(@Nullable Path removed, @Nullable Path added, Inode inode) {
         void apply(Map<Path, Inode> names) {
             if (removed != null) names.remove(removed);
             if (added != null) names.put(added, inode);
         }
     }
 
-    /** Sets what fails from now on; {@code (call, path) -> {}} ends it. */
+    /**
+     * Installs a fault injector, replacing the previous one. Pass a no-op to stop injecting faults.
+     */
     public synchronized void injectFaults(FaultInjector newFault) {
         fault = newFault;
     }
 
-    /** Reads return fewer bytes than asked, as the seed has it. */
+    /** Makes reads return fewer bytes than requested, with lengths determined by the seed. */
     public synchronized void enableShortReads(long seed) {
         shortReads = new Random(seed);
     }
 
-    /** An empty one that reads as this one does. */
+    /** Returns an empty disk with the same short-read setting. */
     private SimulatedDisk newEmptyDisk() {
         SimulatedDisk created = new SimulatedDisk();
         created.shortReads = shortReads;
         return created;
     }
 
-    /** The files may have this many bytes together; what needs more finds the disk full. */
+    /**
+     * Limits the total size of all files in bytes. Writes beyond the limit fail with a full disk.
+     */
     public synchronized void setCapacity(long bytes) {
         capacityBytes = bytes;
     }
 
-    /** How many of these bytes, written at a position of a file, there is room for. */
+    /**
+     * Returns how many of {@code count} bytes can be written at {@code position} within the
+     * capacity.
+     */
     private int writableBytes(Inode inode, long position, int count) {
         if (capacityBytes == Long.MAX_VALUE) return count;
         long free = Math.max(0, capacityBytes - totalBytes());
         return Math.clamp(inode.size + free - position, 0, count);
     }
 
-    /** After so many more calls that change something, every call fails: the power is gone. */
+    /** Schedules a power loss: after this many more mutating operations, all operations fail. */
     public synchronized void powerOffAfter(long operations) {
         remainingOperations = operations;
     }
 
-    /** What is left of {@link #powerOffAfter}: tells how many calls a run makes. */
+    /**
+     * Returns the countdown of {@link #powerOffAfter}, which can be used to count a run's
+     * operations.
+     */
     public synchronized long remainingOperations() {
         return remainingOperations;
     }
 
-    /** Whether the power is gone. */
+    /** Returns whether the power has failed. */
     public synchronized boolean isPoweredOff() {
         return poweredOff;
     }
 
-    /** A disk as this one could be after a power cut now. This one is dead from here on. */
+    /** Simulates a power loss and returns the resulting disk. This disk becomes unusable. */
     public synchronized SimulatedDisk crash(Random random) {
         poweredOff = true;
         Map<Path, Inode> names = new TreeMap<>(durable);
@@ -210,8 +221,8 @@ public final class SimulatedDisk implements FileIo {
     }
 
     /**
-     * A disk with all that was written, as after the kill of the process alone. What was not forced
-     * is there, and a power cut can still take it.
+     * Simulates a process kill and returns the resulting disk. Unsynced data is still visible
+     * there, but a later power loss can discard it. This disk becomes unusable.
      */
     public synchronized SimulatedDisk afterKill() {
         poweredOff = true;
@@ -223,7 +234,7 @@ public final class SimulatedDisk implements FileIo {
         return result;
     }
 
-    /** Bytes written since the last force of their files. */
+    /** Returns the number of bytes written but not yet synced. */
     public synchronized int unsyncedBytes() {
         int sum = 0;
         for (Write write : unsynced) sum += write.bytes.length;
@@ -231,8 +242,8 @@ public final class SimulatedDisk implements FileIo {
     }
 
     /**
-     * A disk as it is when the power goes in the middle of a write: what was written is there in
-     * order, up to this many bytes of what was not forced.
+     * Simulates a power loss in the middle of a write, and returns a disk on which the first {@code
+     * bytes} unsynced bytes, in write order, have survived. This disk becomes unusable.
      */
     public synchronized SimulatedDisk crashWithTornWrite(int bytes) {
         poweredOff = true;
@@ -261,7 +272,7 @@ public final class SimulatedDisk implements FileIo {
         return result;
     }
 
-    /** An independent copy of this disk, all of it durable; this one goes on. */
+    /** Returns an independent, fully synced copy. This disk remains usable. */
     public synchronized SimulatedDisk copy() {
         SimulatedDisk result = newEmptyDisk();
         files.forEach((path, inode) -> result.addDurableFile(path, copy(inode)));
@@ -282,21 +293,21 @@ public final class SimulatedDisk implements FileIo {
         durable.put(path, inode);
     }
 
-    /** The files and their lengths. */
+    /** Returns the length of each file by path. */
     public synchronized Map<Path, Integer> files() {
         Map<Path, Integer> sizes = new TreeMap<>();
         files.forEach((path, inode) -> sizes.put(path, inode.size));
         return sizes;
     }
 
-    /** Damages one bit, behind everybody's back. */
+    /** Silently flips one bit of a file. */
     public synchronized void flipBit(Path path, int offset, int bit) {
         Inode inode = files.get(path);
         inode.bytes[offset] ^= (byte) (1 << bit);
         if (offset < inode.syncedSize) inode.synced[offset] ^= (byte) (1 << bit);
     }
 
-    /** Sum of all lengths. */
+    /** Returns the total size of all files in bytes. */
     public synchronized long totalBytes() {
         long sum = 0;
         for (Inode inode : files.values()) sum += inode.size;
@@ -332,7 +343,7 @@ public final class SimulatedDisk implements FileIo {
         change(path.getParent(), new DirectoryChange(path, null, null));
     }
 
-    /** Directories need not exist here. */
+    /** Does nothing, because directories are implicit on this disk. */
     @Override
     public void createDirectory(Path path) {}
 
@@ -390,7 +401,7 @@ public final class SimulatedDisk implements FileIo {
     }
 
     private void requirePower() throws IOException {
-        if (poweredOff) throw new IOException("the power is gone");
+        if (poweredOff) throw new IOException("simulated power loss");
     }
 
     private final class SimulatedChannel implements Channel {

@@ -18,20 +18,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
-/** What the groups share that open a backend on a {@link SimulatedDisk}. */
+/** Base class of the contracts that run a backend on a {@link SimulatedDisk}. */
 abstract class SimulatedDiskContract {
     private static final Path DIRECTORY = Path.of("/simulated/data");
     static final long TIMEOUT_SECONDS = 60;
 
-    /** The provider under test, all of whose file access goes through {@link FileIo}. */
+    /** Returns the provider under test. All its file access must go through {@link FileIo}. */
     protected abstract StorageProvider provider();
 
-    /** Settings that make files of the log small. */
+    /** Returns settings that keep the files of the Raft log small. */
     protected Map<String, String> smallLogSettings() {
         return Map.of();
     }
 
-    /** Settings that make files of the state small. */
+    /** Returns settings that keep the files of the state store small. */
     protected Map<String, String> smallStateSettings() {
         return Map.of();
     }
@@ -52,35 +52,38 @@ abstract class SimulatedDiskContract {
         return openState(stateEnv(disk));
     }
 
-    /** Opens the log; a test that wants one is skipped where the plugin holds none. */
+    /** Opens the log, or skips the test if the provider has none. */
     final RaftLog openLog(TestStorageEnv env) {
-        assumeTrue(provider().parts().contains(Part.LOG), "holds no log");
+        assumeTrue(provider().parts().contains(Part.LOG), "the provider has no Raft log");
         return provider().openLog(env);
     }
 
-    /** Opens the state; a test that wants one is skipped where the plugin holds none. */
+    /** Opens the state store, or skips the test if the provider has none. */
     final StateStore openState(TestStorageEnv env) {
-        assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
+        assumeTrue(provider().parts().contains(Part.STATE), "the provider has no state store");
         return provider().openState(env);
     }
 
-    /** Waits for the end of a future, whichever it is. */
+    /** Waits until a future completes, normally or exceptionally. */
     static void awaitCompletion(CompletableFuture<Void> future) {
         future.handle((done, failed) -> null).orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 
-    /** A store on a disk without power may fail to close. */
+    /** Closes a store and ignores storage failures, which are expected after a power loss. */
     static void closeIgnoringFailure(AutoCloseable store) {
         try {
             store.close();
         } catch (StorageException e) {
-            // The power is gone; what counts is what the next open finds.
+            // Only the result of the next open matters.
         } catch (Exception e) {
             throw new AssertionError(e);
         }
     }
 
-    /** Appends an entry and its hard state; the refusal, or null once they are durable. */
+    /**
+     * Appends an entry with a hard state and waits for it. Returns the failure, or null if the
+     * batch is durable.
+     */
     static StorageException tryAppend(RaftLog log, int bytes) {
         try {
             long next = log.lastIndex() + 1;
@@ -95,11 +98,13 @@ abstract class SimulatedDiskContract {
         }
     }
 
-    /** Appends entries to a log that has no reason to refuse one. */
+    /** Appends {@code count} entries and asserts that all succeed. */
     static void fillLog(RaftLog log, int count) {
         for (int i = 0; i < count; i++) {
             StorageException failure = tryAppend(log, 3000);
-            if (failure != null) throw new AssertionError("a sound disk, but: " + failure, failure);
+            if (failure != null) {
+                throw new AssertionError("append failed on a healthy disk: " + failure, failure);
+            }
         }
     }
 }

@@ -22,7 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** What a state store should hold after a commit: the oracle of the random tests. Immutable. */
+/**
+ * An immutable model of the expected content of a state store, used as the oracle in randomized
+ * tests.
+ */
 record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces) {
     static StateModel of(StateStore store) {
         Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces = new HashMap<>();
@@ -43,7 +46,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
                 int comparison = last == null ? 1 : Arrays.compareUnsigned(cursor.key(), last);
                 assertTrue(
                         last == null || (descending ? comparison < 0 : comparison > 0),
-                        "order of keys");
+                        "keys are out of order");
                 last = cursor.key();
                 map.put(last, cursor.value());
             }
@@ -57,7 +60,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return new StateModel(position, copy);
     }
 
-    /** With one more key, committed at the next index. */
+    /** Returns the model after committing one put at the next index. */
     StateModel with(Keyspace keyspace, byte[] key, byte[] value) {
         StateModel next = copy(new LogPosition(applied.index() + 1, applied.term()));
         next.keyspaces.get(keyspace).put(key, value);
@@ -69,10 +72,10 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
     }
 
     /**
-     * Does something that is allowed to the store and says what it should hold then.
+     * Performs a random valid operation on the store and returns the updated model.
      *
-     * @param onAttempt gets what the store should hold, before the store is asked
-     * @param onSync gets the future of a forced commit, and the state as of it
+     * @param onAttempt receives the updated model before the operation is attempted
+     * @param onSync receives the future of a synced commit and the model as of that commit
      */
     StateModel randomStep(
             Random random,
@@ -169,7 +172,9 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         }
     }
 
-    /** What differs, empty when nothing does. */
+    /**
+     * Describes the first difference between the store and this model, or returns an empty string.
+     */
     String difference(StateStore store) {
         try (ReadView view = store.view()) {
             if (!view.applied().equals(applied)) return view.applied() + ", not " + applied;
@@ -189,7 +194,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         for (Map.Entry<byte[], byte[]> entry : expected.entrySet()) {
             byte[] value = actual.get(entry.getKey());
             if (!Arrays.equals(value, entry.getValue())) {
-                return "wrong value of " + Arrays.toString(entry.getKey());
+                return "wrong value for key " + Arrays.toString(entry.getKey());
             }
         }
         return expected.size() == actual.size()

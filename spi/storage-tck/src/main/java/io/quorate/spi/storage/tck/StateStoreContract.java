@@ -19,6 +19,7 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The laws of {@link StateStore} inside one life of a store. A provider subclasses this. */
+/**
+ * Functional tests of the {@link StateStore} contract, without restarts. Every provider of a state
+ * store extends this class.
+ */
 public abstract class StateStoreContract {
     static final Keyspace KEYS = new Keyspace(0, "key");
     static final Keyspace META = new Keyspace(1, "meta");
@@ -42,24 +46,26 @@ public abstract class StateStoreContract {
     static final List<Keyspace> KEYSPACES = List.of(KEYS, META, LAST);
     private static final long TIMEOUT_SECONDS = 60;
 
-    /** What every backend takes in one batch, see {@link StorageProvider.Capabilities}. */
+    /** The batch size that every backend must support; see {@link StorageProvider.Capabilities}. */
     static final long MIN_BATCH_LIMIT_BYTES = 64 << 20;
 
     @TempDir Path directory;
-    private StateStore store;
+    private @Nullable StateStore store;
     private long index;
 
-    /** The provider under test. */
+    /** Returns the provider under test. */
     protected abstract StorageProvider provider();
 
-    /** Settings that make files small, so that a test sees many of them. */
+    /** Returns settings that keep files small, so that the tests span many files. */
     protected Map<String, String> smallFileSettings() {
         return Map.of();
     }
 
     @BeforeEach
     void openStore() {
-        assumeTrue(provider().parts().contains(StorageProvider.Part.STATE), "holds no state");
+        assumeTrue(
+                provider().parts().contains(StorageProvider.Part.STATE),
+                "the provider has no state store");
         store =
                 provider()
                         .openState(
@@ -183,8 +189,8 @@ public abstract class StateStoreContract {
     }
 
     /**
-     * With files as they are in use. What a backend promises beyond the least is tried with {@code
-     * -Dstorage.scale=K}: up to K times that, as far as the heap has room for the copies.
+     * Uses the default settings. With {@code -Dstorage.scale=K}, tests up to K times the required
+     * batch size, limited by the advertised maximum and the available heap.
      */
     @Test
     void acceptsBatchOfAdvertisedSize(@TempDir Path storeDirectory) {
@@ -193,7 +199,8 @@ public abstract class StateStoreContract {
         long scaled = Math.min(heap, MIN_BATCH_LIMIT_BYTES * Seeds.scaled(1));
         long batchBytes = Math.min(capabilities.maxBatchBytes(), scaled);
         assertTrue(
-                batchBytes >= MIN_BATCH_LIMIT_BYTES, "only " + batchBytes + " bytes are promised");
+                batchBytes >= MIN_BATCH_LIMIT_BYTES,
+                "the maximum batch size is only " + batchBytes + " bytes");
         WriteBatch batch = new WriteBatch();
         for (int i = 0; batch.bytes() < batchBytes; i++) {
             byte[] key = bytes("%04d".formatted(i));
@@ -233,7 +240,10 @@ public abstract class StateStoreContract {
         return bytes;
     }
 
-    /** Short and long values, in memory and in files, asked for more and for less than there is. */
+    /**
+     * Covers short and long values, before and after a sync, with buffers both shorter and longer
+     * than the value.
+     */
     @Test
     void readPrefixAndSuffixMatchesValue() {
         Random random = new Random(7);
@@ -266,7 +276,7 @@ public abstract class StateStoreContract {
         assertEquals(value.length, cursor.readPrefixAndSuffix(prefix, suffix));
         int prefixLength = Math.min(prefixSize, value.length);
         int suffixLength = Math.min(suffixSize, value.length);
-        assertTrue(Arrays.equals(prefix, 0, prefixLength, value, 0, prefixLength), "first bytes");
+        assertTrue(Arrays.equals(prefix, 0, prefixLength, value, 0, prefixLength), "prefix");
         assertTrue(
                 Arrays.equals(
                         suffix,
@@ -275,7 +285,7 @@ public abstract class StateStoreContract {
                         value,
                         value.length - suffixLength,
                         value.length),
-                "last bytes");
+                "suffix");
     }
 
     @Test
@@ -388,7 +398,8 @@ public abstract class StateStoreContract {
     }
 
     /**
-     * More than any cache holds under {@link #smallFileSettings}, so that all threads read files.
+     * The data exceeds any cache size under {@link #smallFileSettings}, so all threads read from
+     * files.
      */
     @Test
     void supportsConcurrentReadsDuringCommits() {
@@ -416,7 +427,8 @@ public abstract class StateStoreContract {
                         }
                     });
         }
-        // Commits go on, so that views are of many moments, and are made while others begin.
+        // Keep committing, so that views show many different versions and are opened concurrently
+        // with commits.
         CompletableFuture<Void> all =
                 CompletableFuture.allOf(readers.toArray(CompletableFuture[]::new));
         for (int i = 0; !all.isDone(); i++) commit(put(META, numberedKey(i % 100), valueOf(i)));
@@ -513,7 +525,7 @@ public abstract class StateStoreContract {
             installer.put(META, bytes("b"), bytes("1"));
             assertThrows(
                     IllegalArgumentException.class,
-                    () -> installer.put(KEYS, bytes("c"), bytes("of a keyspace before")));
+                    () -> installer.put(KEYS, bytes("c"), bytes("earlier keyspace")));
         }
     }
 

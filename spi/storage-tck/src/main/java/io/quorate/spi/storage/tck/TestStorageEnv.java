@@ -17,8 +17,9 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The environment that tests open stores with: {@code
- * provider.openLog(StorageTesting.env(directory))}. Immutable but for what it records.
+ * A {@link StorageEnv} for tests, used as in {@code
+ * provider.openLog(TestStorageEnv.forDirectory(directory))}. Its configuration is immutable; it
+ * records reported failures and timings. Thread-safe.
  */
 public final class TestStorageEnv implements StorageEnv {
     private final Path directory;
@@ -33,36 +34,39 @@ public final class TestStorageEnv implements StorageEnv {
         this.settings = settings;
     }
 
-    /** The real file system and default settings, in a directory that exists. */
+    /**
+     * Returns an environment for an existing directory, with the real file system and default
+     * settings.
+     */
     public static TestStorageEnv forDirectory(Path directory) {
         return new TestStorageEnv(directory, new NioFileIo(), Map.of());
     }
 
-    /** The same on another disk. */
+    /** Returns a copy that uses the given file system. */
     public TestStorageEnv withFileIo(FileIo disk) {
         return new TestStorageEnv(directory, disk, settings);
     }
 
-    /** The same with one more setting. */
+    /** Returns a copy with an additional setting. */
     public TestStorageEnv with(String key, String value) {
         Map<String, String> merged = new TreeMap<>(settings);
         merged.put(key, value);
         return new TestStorageEnv(directory, io, merged);
     }
 
-    /** The same with these settings too. */
+    /** Returns a copy with additional settings. */
     public TestStorageEnv with(Map<String, String> added) {
         Map<String, String> merged = new TreeMap<>(settings);
         merged.putAll(added);
         return new TestStorageEnv(directory, io, merged);
     }
 
-    /** What the store reported outside a call. */
+    /** Returns the failures that were passed to {@link #reportFailure}. */
     public List<StorageException> reportedFailures() {
         return reportedFailures;
     }
 
-    /** How often something was timed. */
+    /** Returns the number of durations that were recorded for an operation. */
     public long observationCount(Timing timing) {
         LongAdder count = observed.get(timing);
         return count == null ? 0 : count.sum();

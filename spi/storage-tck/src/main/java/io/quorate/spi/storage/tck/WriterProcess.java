@@ -26,14 +26,16 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 /**
- * A process that writes to a store as fast as it can and prints the number of each unit that was
- * acknowledged, until its parent kills it.
+ * A child process that writes to a store as fast as it can and prints the index of each
+ * acknowledged write, until the parent kills it.
  */
 final class WriterProcess {
     private static final int COMPACT_INTERVAL = 500;
     private static final int SYNC_INTERVAL = 7;
 
-    /** Appends whose force is awaited: a log keeps them in the heap, however slow the disk is. */
+    /**
+     * Limit on appends awaiting fsync. A log buffers them on the heap, however slow the disk is.
+     */
     private static final int MAX_IN_FLIGHT = 1_000;
 
     private final Process process;
@@ -44,7 +46,7 @@ final class WriterProcess {
         this.output = output;
     }
 
-    /** Starts the child; the store is open on return. */
+    /** Starts the child and waits until it has opened the store. */
     static WriterProcess start(
             StorageProvider provider, String part, Path directory, Map<String, String> settings)
             throws IOException {
@@ -70,12 +72,12 @@ final class WriterProcess {
         BufferedReader output = process.inputReader();
         if (!"open".equals(output.readLine())) {
             process.destroyForcibly();
-            throw new AssertionError("the child did not start: see its error output");
+            throw new AssertionError("the child process did not start; see its stderr");
         }
         return new WriterProcess(process, output);
     }
 
-    /** Everything this JVM can load classes from, whether module path or class path. */
+    /** Returns this JVM's module path and class path, combined into one class path. */
     private static String classPath() {
         Set<String> parts = new LinkedHashSet<>();
         for (String property :
@@ -87,11 +89,14 @@ final class WriterProcess {
         return String.join(File.pathSeparator, parts);
     }
 
-    /** Kills the child once it has confirmed so many units; returns the last it confirmed. */
+    /**
+     * Kills the child after the given number of acknowledgements, and returns the last acknowledged
+     * index.
+     */
     long killAfter(int acknowledgements) throws IOException, InterruptedException {
         long last = 0;
         for (int i = 0; i < acknowledgements; i++) last = parse(output.readLine(), last);
-        // Process.destroyForcibly would also close the pipe, with what was confirmed last in it.
+        // Process.destroyForcibly would also close the pipe and lose the last acknowledgements.
         process.toHandle().destroyForcibly();
         for (String line = output.readLine(); line != null; line = output.readLine()) {
             last = parse(line, last);
@@ -100,7 +105,7 @@ final class WriterProcess {
         return last;
     }
 
-    /** Kills the child once it has printed so many lines, or lets it end by itself before. */
+    /** Kills the child after it has printed the given number of lines, unless it exits first. */
     void killAfterLines(int lines) throws IOException, InterruptedException {
         for (int i = 0; i < lines && output.readLine() != null; i++) continue;
         process.toHandle().destroyForcibly();
@@ -108,15 +113,20 @@ final class WriterProcess {
         process.waitFor();
     }
 
-    /** Waits until the child ends by itself; returns its exit code. */
+    /** Waits for the child to exit and returns its exit code. */
     int waitForExit() throws IOException, InterruptedException {
         while (output.readLine() != null) continue;
         return process.waitFor();
     }
 
-    /** The kill may cut the last line short; a number cut short is smaller, so it does no harm. */
+    /**
+     * The kill may truncate the last line. A truncated number is smaller, so taking the maximum is
+     * safe.
+     */
     private static long parse(String line, long last) {
-        if (line == null) throw new AssertionError("the child ended by itself: see its errors");
+        if (line == null) {
+            throw new AssertionError("the child process exited unexpectedly; see its stderr");
+        }
         return line.isEmpty() ? last : Math.max(last, Long.parseLong(line));
     }
 
@@ -143,7 +153,10 @@ final class WriterProcess {
         else install(provider.openState(env), Long.parseLong(args[1].replace("install:", "")));
     }
 
-    /** Feeds a large state while the old one is written; nothing of that is in the new one. */
+    /**
+     * Installs a large snapshot while also committing to the old state. Those commits must not
+     * appear in the new state.
+     */
     private static void install(StateStore store, long recordCount) {
         PrintStream out = System.out;
         out.println("open");
@@ -175,7 +188,7 @@ final class WriterProcess {
             log.append(List.of(new LogEntry(index, 1, 0, data(index))), state)
                     .whenComplete((done, failure) -> {
                         if (failure == null) out.println(index);
-                        inFlight.release(); // the next append tells what the disk said
+                        inFlight.release(); // a failure is thrown by the next append
                     });
             if (index % COMPACT_INTERVAL == 0) log.compact(Math.max(0, log.durableIndex() - 100));
         }

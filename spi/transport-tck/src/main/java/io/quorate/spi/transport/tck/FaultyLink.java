@@ -14,8 +14,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A network between one member and another that can be made bad: a relay of TCP connections on the
- * loopback address that hangs, cuts, or sends on damaged bytes when it is told to.
+ * A TCP proxy on the loopback interface that injects network faults between two members: stalls,
+ * dropped connections and corrupted bytes. Thread-safe.
  */
 public final class FaultyLink implements AutoCloseable {
     private final ServerSocket server;
@@ -34,12 +34,12 @@ public final class FaultyLink implements AutoCloseable {
         this.target = target;
     }
 
-    /** A healthy link to {@code target}. */
+    /** Creates a healthy link from an ephemeral port to {@code target}. */
     public static FaultyLink to(InetSocketAddress target) {
         return between(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target);
     }
 
-    /** A healthy link from a free address to {@code target}. */
+    /** Creates a healthy link from {@code address}, which must be unbound, to {@code target}. */
     public static FaultyLink between(InetSocketAddress address, InetSocketAddress target) {
         try {
             ServerSocket server = new ServerSocket();
@@ -53,17 +53,20 @@ public final class FaultyLink implements AutoCloseable {
         }
     }
 
-    /** Where to connect to. */
+    /** Returns the address that clients connect to. */
     public InetSocketAddress address() {
         return (InetSocketAddress) server.getLocalSocketAddress();
     }
 
-    /** Nothing moves any more, and no side hears of it. New connections are made and hang too. */
+    /**
+     * Stops forwarding data without notifying either side. New connections are accepted and stall
+     * too.
+     */
     public void stall() {
         setStalled(true);
     }
 
-    /** What hung moves on. */
+    /** Resumes forwarding after {@link #stall}. */
     public void resume() {
         setStalled(false);
     }
@@ -78,22 +81,25 @@ public final class FaultyLink implements AutoCloseable {
         }
     }
 
-    /** Cuts all connections; new ones are accepted. */
+    /** Closes all current connections. New connections are still accepted. */
     public void dropConnections() {
         for (Socket socket : sockets) close(socket);
     }
 
-    /** Cuts all connections, and each new one at once, until {@link #up}. */
+    /**
+     * Closes all current connections, and closes new ones immediately until {@link #up} is called.
+     */
     public void down() {
         down = true;
         dropConnections();
     }
 
+    /** Accepts connections again after {@link #down}. */
     public void up() {
         down = false;
     }
 
-    /** Flips a bit in all that is sent on from now on. */
+    /** Sets whether to flip one bit in each chunk forwarded to the target. */
     public void setCorrupting(boolean enabled) {
         corrupting = enabled;
     }
@@ -129,7 +135,7 @@ public final class FaultyLink implements AutoCloseable {
                 out.write(bytes, 0, read);
             }
         } catch (IOException e) {
-            // Both ends go down together, as with a cable.
+            // A failure on either side closes both sockets.
         } finally {
             close(from);
             close(to);
@@ -151,7 +157,7 @@ public final class FaultyLink implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // It is to be broken anyway.
+            // The socket is being discarded anyway.
         }
     }
 

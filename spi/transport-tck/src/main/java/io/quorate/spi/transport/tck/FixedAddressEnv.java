@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Asks a transport to listen at one address, with its own defaults. */
+/** A {@link TransportEnv} with one fixed listen address and default settings. */
 record FixedAddressEnv(InetSocketAddress address, boolean reusePort) implements TransportEnv {
     @Override
     public long clusterId() {

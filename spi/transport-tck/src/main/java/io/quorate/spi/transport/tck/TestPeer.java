@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** One member as a transport sees it: its transport, and everything that the handler hears. */
+/** A member under test: its transport, and a record of all callbacks to its handler. */
 final class TestPeer implements AutoCloseable {
     final long id;
     final Transport transport;
@@ -52,7 +52,7 @@ final class TestPeer implements AutoCloseable {
         return new TestPeer(options, provider, settings);
     }
 
-    /** Takes snapshots in this way from now on. */
+    /** Sets how subsequent snapshots are consumed. */
     void setSnapshotReader(SnapshotReader reader) {
         snapshotReader = reader;
     }
@@ -65,7 +65,7 @@ final class TestPeer implements AutoCloseable {
         return asPeerAt(address());
     }
 
-    /** This member, reached at another address. */
+    /** Returns this member as a peer at another address, such as that of a proxy. */
     Peer asPeerAt(InetSocketAddress address) {
         String scheme = secure ? "https" : "http";
         return new Peer(id, List.of(scheme + "://localhost:" + address.getPort()));
@@ -76,7 +76,7 @@ final class TestPeer implements AutoCloseable {
         transport.close();
     }
 
-    /** Turns the body of a snapshot into what is noted of it. */
+    /** Consumes a snapshot body and returns the bytes to record. */
     interface SnapshotReader {
         byte[] read(InputStream body) throws IOException;
     }
@@ -85,7 +85,7 @@ final class TestPeer implements AutoCloseable {
 
     record Rejection(long memberId, RejectionReason reason, String explanation) {}
 
-    /** What tells one member from another. */
+    /** The identity and configuration of a test member. */
     record Options(
             long id,
             long clusterId,

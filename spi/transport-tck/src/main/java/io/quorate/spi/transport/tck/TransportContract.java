@@ -54,46 +54,50 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The laws of {@link io.quorate.spi.transport.Transport}, each a test. A plugin extends this and
- * passes. Peers are reached over TCP on the loopback address; for another kind of network say so
- * with {@link #usesTcp()}.
+ * The TCK for {@link io.quorate.spi.transport.Transport}: one test per clause of its contract. A
+ * plugin's test class extends this class. Peers connect over TCP on the loopback interface;
+ * override {@link #usesTcp()} for other kinds of network.
  */
 @Timeout(120)
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class TransportContract {
     private static final long TIMEOUT_SECONDS = 30;
 
-    /** A member list may contain these. */
+    /** Invalid URLs that a member list may contain. */
     private static final List<String> INVALID_URLS =
             List.of("", "127.0.0.1:9", "http://", "http://a b:1", "http://a:65536", "ftp://a:1");
 
     private final List<AutoCloseable> resources = new ArrayList<>();
 
-    /** The plugin under test. */
+    /** Returns the plugin under test. */
     protected abstract TransportProvider provider();
 
     /**
-     * Settings that make it give up within about two seconds: later, tests last long; much sooner,
-     * it gives up members that are only slow.
+     * Returns settings that make the transport time out after about two seconds. Longer timeouts
+     * slow the tests down; much shorter ones disconnect members that are merely slow.
      */
     protected abstract Map<String, String> shortTimeoutSettings();
 
-    /** Settings that let 1 MiB, and no more, wait for a peer. */
+    /** Returns settings that limit the send queue of each peer to 1 MiB. */
     protected abstract Map<String, String> smallQueueSettings();
 
-    /** Whether peers connect by TCP to the addresses of their URLs. */
+    /** Returns whether peers connect over TCP to the addresses in their URLs. */
     protected boolean usesTcp() {
         return true;
     }
 
-    /** Whether peers can have {@code https} URLs; a transport that cannot encrypt refuses them. */
+    /**
+     * Returns whether peers can have {@code https} URLs. A transport without TLS support must
+     * reject them.
+     */
     protected boolean supportsTls() {
         return true;
     }
 
     /**
-     * Whether damage that TCP lets through is noticed without TLS. A transport that speaks a given
-     * protocol without checksums cannot, and must tell its operators so.
+     * Returns whether the transport detects, without TLS, corruption that the TCP checksum misses.
+     * A transport that implements an existing protocol without checksums cannot, and must document
+     * this limitation.
      */
     protected boolean hasChecksums() {
         return true;
@@ -140,7 +144,8 @@ public abstract class TransportContract {
         Set<Long> seen = new HashSet<>();
         for (long i = 0; i < 20_000; i++) {
             a.transport.send(2, encode(i));
-            // The end of the stream is repeated: single messages may be lost.
+            // Drains periodically. The final message is resent below, because any single message
+            // may be lost.
             if (i % 1000 == 0) drain(b, seen);
         }
         while (!seen.contains(20_000L)) {
@@ -150,7 +155,9 @@ public abstract class TransportContract {
             drain(b, seen);
         }
         seen.remove(-1L);
-        assertTrue(seen.stream().allMatch(n -> n >= 0 && n <= 20_000), "only what was sent");
+        assertTrue(
+                seen.stream().allMatch(n -> n >= 0 && n <= 20_000),
+                "received a message that was never sent");
     }
 
     @Test
@@ -213,11 +220,13 @@ public abstract class TransportContract {
         sendUntilDelivered(a, stalled, encode(1));
         sendUntilDelivered(a, healthy, encode(1));
         link.stall();
-        // 16 GiB by reference: a queue without a bound would hold a million messages.
+        // 16 GiB in total, all sharing one array. An unbounded queue would hold a million messages.
         byte[] message = new byte[16 << 10];
         for (int i = 0; i < 1_000_000; i++) a.transport.send(2, message);
         assertEquals(2, next(a.unreachable));
-        assertTrue(a.sendFailures.get() > 900_000, "only so many wait: " + a.sendFailures.get());
+        assertTrue(
+                a.sendFailures.get() > 900_000,
+                "the send queue is not bounded; dropped messages: " + a.sendFailures.get());
         sendUntilDelivered(a, healthy, encode(2));
         link.resume();
         sendUntilDelivered(a, stalled, encode(7));
@@ -246,7 +255,7 @@ public abstract class TransportContract {
         byte[] message = randomBytes(5_001);
         sendUntilDelivered(a, b, message);
         link.stall();
-        // More than the buffers of sockets hold, which are full in the middle of a message.
+        // Overfills the socket buffers, so that a write stalls in the middle of a message.
         while (a.sendFailures.get() == 0) a.transport.sendAll(2, List.of(message, message));
         link.resume();
         while (true) {
@@ -268,7 +277,7 @@ public abstract class TransportContract {
         link.stall();
         a.transport.send(2, encode(2));
         assertEquals(2, next(a.unreachable));
-        // What hung is gone with its connections; new ones do well.
+        // Drops the stalled connections; new ones are healthy.
         link.dropConnections();
         link.resume();
         sendUntilDelivered(a, b, encode(3));
@@ -392,8 +401,7 @@ public abstract class TransportContract {
         sendUntilDelivered(a, b, encode(1));
         for (Socket socket : idleSockets) {
             socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
-            assertTrue(
-                    isClosedByPeer(socket), "a connection that does not introduce itself is cut");
+            assertTrue(isClosedByPeer(socket), "a connection without a handshake must be closed");
         }
     }
 
@@ -501,7 +509,7 @@ public abstract class TransportContract {
         assertArrayEquals(encode(42), snapshot.header());
         assertEquals(part.length + 1000, snapshot.body().length);
         assertArrayEquals(part, Arrays.copyOf(snapshot.body(), part.length));
-        assertTrue(body.closed.get(), "the body is released");
+        assertTrue(body.closed.get(), "the body must be closed");
     }
 
     @Test
@@ -558,7 +566,7 @@ public abstract class TransportContract {
                 });
         assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "");
         assertTrue(body.closed.get());
-        assertTrue(b.snapshots.isEmpty(), "a snapshot that was cut off is not one");
+        assertTrue(b.snapshots.isEmpty(), "a truncated snapshot must not be accepted");
     }
 
     @Test
@@ -590,7 +598,7 @@ public abstract class TransportContract {
         a.transport.putPeer(b.asPeer());
         CompletableFuture<Void> sent =
                 a.transport.sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> out.write(1)));
-        // Longer than an impatient transport waits for a silent peer.
+        // Longer than the idle timeout of the short-timeout settings.
         assertThrows(
                 java.util.concurrent.TimeoutException.class, () -> sent.get(4, TimeUnit.SECONDS));
         installed.countDown();
@@ -767,7 +775,7 @@ public abstract class TransportContract {
         return link;
     }
 
-    /** Makes a peer answer at an address that was free before. */
+    /** Makes a peer reachable at a previously unbound address. */
     private FaultyLink relay(InetSocketAddress address, TestPeer to) throws IOException {
         assumeTrue(usesTcp());
         FaultyLink link = FaultyLink.between(address, to.address());
@@ -775,7 +783,7 @@ public abstract class TransportContract {
         return link;
     }
 
-    /** Sends until it arrives: a transport may lose messages, but not all. */
+    /** Resends a message until it arrives. A transport may lose some messages, but not all. */
     private static Received sendUntilDelivered(TestPeer from, TestPeer to, byte[] message)
             throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
@@ -788,7 +796,7 @@ public abstract class TransportContract {
                 if (Arrays.equals(message, received.body())) return received;
             }
         }
-        throw new AssertionError("the message did not arrive; refusals: " + from.rejections);
+        throw new AssertionError("the message did not arrive; rejections: " + from.rejections);
     }
 
     private static void drain(TestPeer peer, Set<Long> seen) {
@@ -801,7 +809,7 @@ public abstract class TransportContract {
 
     private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
         T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertNotNull(next, "nothing came");
+        assertNotNull(next, "timed out waiting for a callback");
         return next;
     }
 
@@ -848,7 +856,7 @@ public abstract class TransportContract {
                         "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
                                 .getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                // The next one is answered again.
+                // Continues with the next connection.
             }
         }
     }
@@ -873,7 +881,7 @@ public abstract class TransportContract {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
-    /** A snapshot made by a lambda. */
+    /** A snapshot body that delegates to a lambda and records whether it was closed. */
     private static final class TestSnapshotBody implements SnapshotBody {
         private final BodyWriter writer;
         private final AtomicBoolean closed = new AtomicBoolean();

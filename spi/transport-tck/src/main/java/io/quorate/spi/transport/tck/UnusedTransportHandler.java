@@ -7,30 +7,30 @@ import io.quorate.spi.transport.TransportHandler;
 import java.io.InputStream;
 import java.util.Optional;
 
-/** A handler that nothing is to reach. */
+/** A handler for tests that expect no callbacks. Every method throws {@link AssertionError}. */
 final class UnusedTransportHandler implements TransportHandler {
     @Override
     public Optional<RejectionReason> admit(Peer from) {
-        throw new AssertionError("nobody can come in");
+        throw new AssertionError("unexpected inbound connection");
     }
 
     @Override
     public void onMessage(long from, byte[] message) {
-        throw new AssertionError("nobody can send");
+        throw new AssertionError("unexpected message");
     }
 
     @Override
     public void onSnapshot(long from, byte[] header, InputStream body) {
-        throw new AssertionError("nobody can send");
+        throw new AssertionError("unexpected snapshot");
     }
 
     @Override
     public void onUnreachable(long to) {
-        throw new AssertionError("there is no peer");
+        throw new AssertionError("unexpected report of an unreachable peer");
     }
 
     @Override
     public void onRejected(long memberId, RejectionReason reason, String explanation) {
-        throw new AssertionError("there is no peer");
+        throw new AssertionError("unexpected rejection");
     }
 }

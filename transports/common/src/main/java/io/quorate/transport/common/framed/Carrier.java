@@ -9,84 +9,92 @@ import java.net.Socket;
 import java.util.List;
 
 /**
- * What tells one transport of this family from another: how two streams of bytes travel on a
- * connection, and how the connection shows what it is. Methods are called by many threads, and may
- * block; the caller cuts the socket when they take too long.
+ * Supplies the byte streams on which {@link FramedTransport} runs, and recognizes its own
+ * connections. Implementations must be thread-safe. Methods may block; the caller closes the socket
+ * on a timeout.
  */
 public interface Carrier extends AutoCloseable {
-    /** Length of the head that {@link #matchesPrefix} looks at. */
+    /** The number of leading bytes passed to {@link #matchesPrefix}. */
     int PREFIX_BYTES = 4;
 
-    /** Name of the transport, as {@code --transport} takes it. */
+    /** Returns the name of the transport, as given to {@code --transport}. */
     String name();
 
-    /** Application protocols for TLS, the one preferred first; empty for none. */
+    /** Returns the ALPN protocols in order of preference, or an empty list. */
     List<String> applicationProtocols();
 
-    /** Whether a connection that begins with this head comes from a member on this transport. */
+    /** Returns whether a connection that starts with these bytes uses this transport. */
     boolean matchesPrefix(byte[] prefix);
 
-    /** What a member on another transport is answered, so that it finds out about the mistake. */
+    /**
+     * Returns the bytes to send to a peer that uses another transport, so that it detects the
+     * mismatch.
+     */
     byte[] mismatchResponse();
 
     /**
-     * Takes a connection that was recognised.
+     * Accepts an inbound connection whose prefix has matched.
      *
-     * @param raw the socket, below TLS if there is any
-     * @param in from the head on
+     * @param raw the underlying socket, without TLS
+     * @param in the input, including the prefix
      */
     Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException;
 
     /**
-     * A socket for a connection to a member, not connected yet. Members that meet elsewhere than at
-     * TCP addresses have sockets of another kind, and hand over those that come in to {@link
-     * FramedTransport#accept}.
+     * Returns an unconnected socket for dialing a peer. A carrier that does not use TCP returns its
+     * own socket type, and passes inbound sockets to {@link FramedTransport#accept}.
      *
-     * @throws IOException when there is no way to such a URL
+     * @throws IOException if the URL is not supported
      */
     default Socket socket(MemberUrl url) throws IOException {
         return new Socket();
     }
 
     /**
-     * Whether its sockets are those of the system, and a write to its pipes waits for nothing but
-     * the socket. Then the thread that has a message writes it, and wakes no other; {@link #socket}
-     * is not asked for such connections.
+     * Returns whether this carrier uses ordinary sockets and its pipes block only on the socket. If
+     * so, senders write small messages directly, without waking another thread, and {@link #socket}
+     * is not used for those connections.
      */
     default boolean supportsDirectWrites() {
         return false;
     }
 
     /**
-     * Begins a connection to a member.
+     * Starts the protocol on an outbound connection.
      *
-     * @param raw connected, below TLS if there is any
-     * @throws OtherProtocolException when the answer shows that the server speaks something else
+     * @param raw the connected underlying socket, without TLS
+     * @throws OtherProtocolException if the server responds in another protocol
      */
     Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException;
 
-    /** Releases what it shares between connections; all of those were cut before. */
+    /**
+     * Releases the resources that connections share. All connections are closed before this call.
+     */
     @Override
     default void close() {}
 
-    /** The answer of a server is not of this protocol. */
+    /** Thrown if the server responds in another protocol. */
     final class OtherProtocolException extends IOException {
         private static final long serialVersionUID = 1;
 
-        /** RFC 8446 §5.1: what a server that wants TLS says to clients that come without. */
+        /**
+         * The record type with which a TLS server responds to a plaintext client (RFC 8446 §5.1).
+         */
         private static final int TLS_ALERT = 21;
 
         private final boolean tls;
 
         /**
-         * @param prefix first bytes of the answer
+         * Creates the exception.
+         *
+         * @param prefix the first bytes of the response
          */
         public OtherProtocolException(byte[] prefix) {
             super("the server speaks another protocol");
             this.tls = prefix.length > 0 && prefix[0] == TLS_ALERT;
         }
 
-        /** Whether the server wants TLS. */
+        /** Returns whether the server expects TLS. */
         boolean requiresTls() {
             return tls;
         }

@@ -18,29 +18,29 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * The two directions of a connection as frames. Each side first writes {@link #PREFACE}; then
- * frames follow:
+ * Reads and writes the frames of a connection. Each side first sends {@link #PREFACE}, and then
+ * frames:
  *
  * <pre>
- * int   bytes of the payload
- * byte  kind, the ordinal of {@link Kind}
+ * int   payload length
+ * byte  ordinal of the {@link Kind}
  * int   CRC-32C of the kind and the payload
  * ...   payload
  * </pre>
  *
- * One thread reads and one at a time writes.
+ * One thread may read, and one thread at a time may write.
  */
 public final class FrameCodec {
     /**
-     * In the shape of a bad HTTP request, so that a server that speaks HTTP answers it at once and
-     * is found out by its answer.
+     * Resembles a malformed HTTP request, so that an HTTP server responds immediately and the
+     * mismatch is detected.
      */
     static final byte[] PREFACE = "QUORATE-PEER/1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    /** Payload of a frame before the peer is known. */
+    /** The maximum payload before the peer has been admitted. */
     static final int MAX_HANDSHAKE_BYTES = 64 << 10;
 
-    /** Payload of any frame. */
+    /** The maximum payload of any frame. */
     static final int MAX_FRAME_BYTES = 512 << 20;
 
     private static final int BUFFER_BYTES = 64 << 10;
@@ -61,26 +61,26 @@ public final class FrameCodec {
         this.out = new DataOutputStream(new BufferedOutputStream(out, BUFFER_BYTES));
     }
 
-    /** What a frame is. The order is the number on the wire. */
+    /** The frame type. The ordinal is the value on the wire. */
     enum Kind {
-        /** {@link Handshake}; the first frame of the member that connects. */
+        /** The first frame of the dialing member. The payload is a {@link Handshake}. */
         HELLO,
-        /** Answer to HELLO: let in. Payload: the version. */
+        /** Accepts the handshake. The payload is the receiver's version. */
         WELCOME,
-        /** Answer to HELLO: {@link PeerRejectedException}. */
+        /** Rejects the handshake. The payload is an encoded {@link PeerRejectedException}. */
         REJECTED,
         MESSAGE,
-        /** Eight bytes that come back in a PONG. */
+        /** Eight bytes that the PONG echoes. */
         PING,
         PONG,
         SNAPSHOT_HEADER,
         SNAPSHOT_CHUNK,
         SNAPSHOT_END,
-        /** The sender gave up; a text. */
+        /** The sender has aborted the snapshot. The payload is the reason. */
         SNAPSHOT_ABORT,
-        /** The receiver has all of it. */
+        /** The receiver has accepted the complete snapshot. */
         SNAPSHOT_ACCEPTED,
-        /** The receiver does not want it; a text. */
+        /** The receiver has rejected the snapshot. The payload is the reason. */
         SNAPSHOT_REJECTED
     }
 
@@ -91,14 +91,14 @@ public final class FrameCodec {
     }
 
     /**
-     * Reads the preface of the other side.
+     * Reads the peer's preface.
      *
-     * @throws Carrier.OtherProtocolException when its first bytes are no preface at all
+     * @throws Carrier.OtherProtocolException if the first bytes are not those of a preface
      */
     void readPreface() throws IOException {
         byte[] prefix = in.readNBytes(Carrier.PREFIX_BYTES);
         if (prefix.length < Carrier.PREFIX_BYTES) {
-            throw new EOFException("the connection was closed before its first bytes");
+            throw new EOFException("the connection was closed before any data was received");
         }
         if (!isPrefacePrefix(prefix)) throw new Carrier.OtherProtocolException(prefix);
         byte[] rest = in.readNBytes(PREFACE.length - Carrier.PREFIX_BYTES);
@@ -107,12 +107,12 @@ public final class FrameCodec {
         }
     }
 
-    /** Whether a connection that begins so carries frames of this kind, with nothing below. */
+    /** Returns whether a connection that starts with these bytes carries frames directly. */
     static boolean isPrefacePrefix(byte[] prefix) {
         return Arrays.equals(prefix, 0, Carrier.PREFIX_BYTES, PREFACE, 0, Carrier.PREFIX_BYTES);
     }
 
-    /** Throws away what comes; false at the end. */
+    /** Discards available input. Returns false at the end of the stream. */
     boolean skip() throws IOException {
         return in.read(skipped) >= 0;
     }
@@ -121,7 +121,7 @@ public final class FrameCodec {
         out.write(PREFACE);
     }
 
-    /** Whether the next frame has come with the last one, so that {@link #read} would not wait. */
+    /** Returns whether a complete frame is buffered, so that {@link #read} would not block. */
     boolean hasFrame() {
         return buffered.hasFrame();
     }
@@ -131,12 +131,7 @@ public final class FrameCodec {
         int kind = in.readUnsignedByte();
         int checksum = in.readInt();
         if (length < 0 || length > maxBytes || kind >= KINDS.length) {
-            throw new IOException(
-                    "a frame of kind "
-                            + kind
-                            + " and "
-                            + length
-                            + " bytes is not part of the protocol");
+            throw new IOException("invalid frame of kind " + kind + " with " + length + " bytes");
         }
         byte[] payload = length == 0 ? EMPTY : in.readNBytes(length);
         if (payload.length < length) throw new EOFException("the connection ended inside a frame");
@@ -144,12 +139,12 @@ public final class FrameCodec {
         readCrc.update(kind);
         readCrc.update(payload, 0, length);
         if ((int) readCrc.getValue() != checksum) {
-            throw new IOException("a frame was damaged on its way; its checksum does not match");
+            throw new IOException("corrupt frame: checksum mismatch");
         }
         return new Frame(KINDS[kind], payload);
     }
 
-    /** Writes into the buffer; {@link #flush} sends. Not safe for two threads at once. */
+    /** Writes a frame to the buffer; {@link #flush} sends it. Not thread-safe. */
     void write(Kind kind, byte[] payload, int length) throws IOException {
         writeCrc.reset();
         writeCrc.update(kind.ordinal());
@@ -176,13 +171,13 @@ public final class FrameCodec {
         out.flush();
     }
 
-    /** A payload of several fields. */
+    /** Encodes a payload with several fields. */
     public static byte[] encodePayload(PayloadWriter writer) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream data = new DataOutputStream(bytes)) {
             writer.writeTo(data);
         } catch (IOException e) {
-            throw new AssertionError("memory does not fail", e);
+            throw new AssertionError("writing to a byte array cannot fail", e);
         }
         return bytes.toByteArray();
     }

@@ -1,30 +1,32 @@
 package io.quorate.transport.common.framed;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** A pipe with frames on it. */
+/** A connection that carries frames. */
 final class FramedConnection implements AutoCloseable {
     private final Pipe pipe;
     private final FrameCodec codec;
     private final ReentrantLock writeLock = new ReentrantLock();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    // Set before another thread gets the connection; null where writes wait.
-    private SpillingSocket spilling;
+    // Null if writes block. Set before the connection is shared with another thread.
+    private @Nullable SpillingSocket spilling;
 
     FramedConnection(Pipe pipe) {
         this.pipe = pipe;
         this.codec = new FrameCodec(pipe.in(), pipe.out());
     }
 
-    /** To read from, and to write to while nobody else writes. */
+    /** Returns the codec. The caller must ensure that only one thread writes at a time. */
     FrameCodec codec() {
         return codec;
     }
 
-    /** Writes one frame and sends it; several threads may. */
+    /** Writes and flushes one frame. Thread-safe. */
     void send(FrameCodec.Kind kind, byte[] payload) throws IOException {
         writeLock.lock();
         try {
@@ -35,23 +37,23 @@ final class FramedConnection implements AutoCloseable {
         }
     }
 
-    /** From now on a write does not wait, and is sent for sure only after {@link #drain}. */
+    /** Makes writes non-blocking. They are guaranteed to be sent only after {@link #drain}. */
     void spillTo(SpillingSocket socket) {
         socket.enableSpilling();
         spilling = socket;
     }
 
-    /** Whether a write would not wait, and all before it are with the system. */
+    /** Returns whether writes are non-blocking and all earlier data has reached the kernel. */
     boolean isWritable() {
         return spilling != null && !spilling.hasSpill() && !isClosed();
     }
 
-    /** Waits until the system has taken what was spilled. */
+    /** Waits until all spilled data has been written to the socket. */
     void drain() throws IOException {
         if (spilling != null) spilling.drain();
     }
 
-    /** A read that waits longer than this fails; 0 waits for ever. */
+    /** Sets the read timeout in milliseconds; 0 disables it. */
     void readTimeout(int millis) throws IOException {
         pipe.setReadTimeout(millis);
     }
@@ -61,18 +63,18 @@ final class FramedConnection implements AutoCloseable {
     }
 
     /**
-     * Waits until the other side, which was told that this is the end, has gone. A socket that is
-     * closed earlier may take back what was said last.
+     * Waits for the peer to close the connection. Closing first could reset it and discard the last
+     * frame.
      */
     void awaitPeerClose() {
         try {
             while (codec.skip()) {}
         } catch (IOException e) {
-            // Gone too, if less politely.
+            // A reset also means that the peer has closed.
         }
     }
 
-    /** Cuts the connection. */
+    /** Closes the connection immediately. */
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) pipe.close();

@@ -22,10 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Members over sockets. Each member connects to each other one, for what it has to send: one
- * connection for messages that stays, and one for each snapshot. What comes back on it is answers
- * only. So there is nothing to agree on between two members that connect to each other at the same
- * time.
+ * A transport that runs the framed protocol over a {@link Carrier}. Each member dials each peer for
+ * its own outgoing traffic: one persistent connection for messages, and one per snapshot. Only
+ * responses flow back, so members that dial each other simultaneously need no tie-breaking.
+ * Thread-safe.
  */
 public final class FramedTransport implements Transport {
 
@@ -58,7 +58,7 @@ public final class FramedTransport implements Transport {
     }
 
     /**
-     * Binds the addresses and starts to accept; see {@link
+     * Binds the listen addresses and starts accepting; see {@link
      * io.quorate.spi.transport.TransportProvider#open}.
      */
     public static FramedTransport open(
@@ -67,10 +67,10 @@ public final class FramedTransport implements Transport {
     }
 
     /**
-     * The same for a plugin with settings of its own.
+     * Opens the transport for a plugin that has settings of its own.
      *
-     * @param pluginSettings those of {@code env}, of which the plugin has read its own; what is
-     *     unknown then is refused
+     * @param pluginSettings the settings from {@code env}, after the plugin has read its keys; keys
+     *     that remain unknown are rejected
      */
     public static FramedTransport open(
             TransportEnv env, Settings pluginSettings, TransportHandler handler, Carrier carrier) {
@@ -81,9 +81,7 @@ public final class FramedTransport implements Transport {
         return transport;
     }
 
-    /**
-     * Takes a connection that came by another way than the addresses; see {@link Carrier#socket}.
-     */
+    /** Accepts a connection that did not come from a listen address; see {@link Carrier#socket}. */
     public void accept(Socket socket) {
         serve(socket, false);
     }
@@ -96,9 +94,9 @@ public final class FramedTransport implements Transport {
             return;
         }
         incoming.add(connection);
-        // After the add, so that either this or close() sees the other.
+        // Checked after the add, so that a concurrent close() cannot miss the connection.
         if (closed) connection.close();
-        // A platform thread, as that of the writer: see PeerLink.
+        // A platform thread, for the reasons given in PeerLink.
         Thread.ofPlatform()
                 .daemon()
                 .name("peer-from-" + socket.getRemoteSocketAddress())
@@ -130,7 +128,7 @@ public final class FramedTransport implements Transport {
         for (OutboundSnapshot send : snapshots) {
             if (send.to() == memberId) send.cancel();
         }
-        // It comes back, and hears then why it is not let in.
+        // The peer will reconnect, and the handshake then tells it why it is rejected.
         for (InboundConnection connection : incoming) {
             if (connection.from() == memberId) connection.close();
         }
@@ -155,7 +153,7 @@ public final class FramedTransport implements Transport {
             body.close();
             result.completeExceptionally(
                     new TransportException(
-                            "no way to peer " + Long.toHexString(to) + "; it is not a member",
+                            "cannot reach peer " + Long.toHexString(to) + ": it is not a member",
                             null));
             return result;
         }

@@ -9,16 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How a member introduces itself on a connection that it makes.
+ * The first frame that the dialing member sends.
  *
- * @param clusterId of the sender
+ * @param clusterId the sender's cluster ID
  * @param from the sender
- * @param to whom the sender means to talk to
- * @param version release of the sender
- * @param type what the connection is for
+ * @param to the ID of the intended receiver
+ * @param version the sender's release
+ * @param type the purpose of the connection
  */
 record Handshake(long clusterId, Peer from, long to, String version, ConnectionType type) {
-    /** What a connection carries. The order is the number on the wire. */
+    /** The purpose of a connection. The ordinal is the value on the wire. */
     enum ConnectionType {
         MESSAGES,
         SNAPSHOT
@@ -50,7 +50,7 @@ record Handshake(long clusterId, Peer from, long to, String version, ConnectionT
             }
             return new Handshake(cluster, new Peer(from, urls), to, version, type);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
-            throw new IOException("a greeting that makes no sense", e);
+            throw new IOException("malformed handshake", e);
         }
     }
 }

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** One connection that somebody made to this member, from its first byte to its end. */
+/** Serves one inbound connection, from protocol detection until it closes. */
 final class InboundConnection implements Runnable, AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
@@ -60,7 +60,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         this.deadlines = deadlines;
     }
 
-    /** The member at the other end, 0 until it was let in. */
+    /** Returns the peer's member ID, or 0 until it has been admitted. */
     long from() {
         return from;
     }
@@ -70,7 +70,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         try {
             raw.close();
         } catch (IOException e) {
-            // It is of no use any more, which is all that was wanted.
+            // The socket is unusable either way.
         }
     }
 
@@ -116,7 +116,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
     private void onFailure(IOException e) {
         if (from != 0) env.metrics().receiveFailed(from);
         if (LOG.isLoggable(DEBUG)) {
-            String source = from == 0 ? "a stranger" : "peer " + Long.toHexString(from);
+            String source = from == 0 ? "an unidentified peer" : "peer " + Long.toHexString(from);
             LOG.log(
                     DEBUG,
                     "connection of %s from %s ended: %s"
@@ -124,7 +124,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         }
     }
 
-    /** A client that also speaks HTTP/1.1 is a tool that wants a page, so that comes first. */
+    /** Prefers HTTP/1.1, because a client that offers it is a tool that wants an HTTP endpoint. */
     private String[] serverProtocols() {
         List<String> protocols = carrier.applicationProtocols();
         if (protocols.isEmpty()) return new String[0];
@@ -144,7 +144,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                     carrier.name()));
         } else if (prefix[0] == TLS_HANDSHAKE) {
             reportMismatch(
-                    "speaks TLS, but this member listens without; use the same scheme (http or"
+                    "uses TLS, but this member listens without it; use the same scheme (http or"
                             + " https) in all peer URLs");
         } else if (isHttp1(prefix) && http.isPresent()) {
             raw.setSoTimeout(0);
@@ -156,7 +156,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         handler.onRejected(
                 0,
                 RejectionReason.OTHER_TRANSPORT,
-                "the one who connected from " + raw.getRemoteSocketAddress() + " " + detail);
+                "the client at " + raw.getRemoteSocketAddress() + " " + detail);
     }
 
     private boolean isAnotherTransport(byte[] prefix) {
@@ -176,7 +176,9 @@ final class InboundConnection implements Runnable, AutoCloseable {
         FrameCodec codec = connection.codec();
         codec.readPreface();
         FrameCodec.Frame first = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
-        if (first.kind() != FrameCodec.Kind.HELLO) throw new IOException("no greeting");
+        if (first.kind() != FrameCodec.Kind.HELLO) {
+            throw new IOException("expected a handshake frame");
+        }
         Handshake handshake = Handshake.decode(first.payload());
         codec.writePreface();
         Optional<PeerRejectedException> rejection = validate(handshake);
@@ -210,7 +212,11 @@ final class InboundConnection implements Runnable, AutoCloseable {
         if (handshake.to() != env.self().memberId()) {
             return reject(
                     RejectionReason.MEMBER_ID_MISMATCH,
-                    "member %x looks for member %x, but at this address is member %x; check the peer URLs of both in the member list"
+                    "member %x expects member %x at this address, but found member %x; check the peer URLs of both in the member list"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    handshake.to(),
+                                    env.self().memberId())
                             .formatted(
                                     handshake.from().memberId(),
                                     handshake.to(),
@@ -219,7 +225,12 @@ final class InboundConnection implements Runnable, AutoCloseable {
         if (!major(handshake.version()).equals(major(env.version()))) {
             return reject(
                     RejectionReason.INCOMPATIBLE_VERSION,
-                    "member %x runs release %s, which does not go together with release %s of member %x; run releases of one major version"
+                    "member %x runs release %s, which is incompatible with release %s of member %x; run the same major version on all members"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    handshake.version(),
+                                    env.version(),
+                                    env.self().memberId())
                             .formatted(
                                     handshake.from().memberId(),
                                     handshake.version(),
@@ -230,7 +241,11 @@ final class InboundConnection implements Runnable, AutoCloseable {
                 .map(reason ->
                         new PeerRejectedException(
                                 reason,
-                                "member %x does not let member %x in: %s"
+                                "member %x rejected member %x: %s"
+                                        .formatted(
+                                                env.self().memberId(),
+                                                handshake.from().memberId(),
+                                                reason)
                                         .formatted(
                                                 env.self().memberId(),
                                                 handshake.from().memberId(),
@@ -265,7 +280,9 @@ final class InboundConnection implements Runnable, AutoCloseable {
                     batch.add(frame.payload());
                 }
                 case PING -> connection.send(FrameCodec.Kind.PONG, frame.payload());
-                default -> throw new IOException("among messages came " + frame.kind());
+                default ->
+                        throw new IOException(
+                                "unexpected frame " + frame.kind() + " on a message connection");
             }
             if (!batch.isEmpty() && !connection.codec().hasFrame()) {
                 handler.onMessages(from, batch);
@@ -281,7 +298,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         }
         SnapshotInputStream body =
                 new SnapshotInputStream(connection, bytes -> env.metrics().received(from, bytes));
-        // The sender must not take a long installation for a dead peer.
+        // Send keep-alives, so that the sender does not mistake a slow install for a dead peer.
         Duration interval = settings.pingInterval();
         try (var _ = deadlines.repeat(interval, () -> sendKeepAlive(connection))) {
             handler.onSnapshot(from, first.payload(), body);

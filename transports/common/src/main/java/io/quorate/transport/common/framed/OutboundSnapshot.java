@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.CompletableFuture;
 
-/** One snapshot on its way to a peer, on a connection and a thread of its own. */
+/** Sends one snapshot to a peer, on its own connection and thread. */
 final class OutboundSnapshot implements Runnable {
     private final Peer peer;
     private final byte[] header;
@@ -41,7 +41,7 @@ final class OutboundSnapshot implements Runnable {
         return peer.memberId();
     }
 
-    /** Gives up; the future fails. */
+    /** Cancels the transfer and fails its future. */
     void cancel() {
         cancelled = true;
         FramedConnection current = connection;
@@ -50,18 +50,19 @@ final class OutboundSnapshot implements Runnable {
 
     @Override
     public void run() {
-        // Callers that wait for the result find the body released.
+        // The body is closed before the future completes.
         IOException failure = null;
         try (body;
                 FramedConnection current = dial()) {
             connection = current;
-            // After the assignment, so that either this or cancel() sees the other.
+            // Checked after the assignment, so that a concurrent cancel() cannot miss the
+            // connection.
             if (cancelled) throw new IOException("the peer was removed, or the transport closed");
             send(current);
         } catch (IOException e) {
             failure = e;
         } catch (RuntimeException | Error e) {
-            failure = new IOException("the snapshot cannot be read: " + e, e);
+            failure = new IOException("cannot read the snapshot: " + e, e);
         }
         if (failure == null) {
             result.complete(null);
@@ -69,7 +70,8 @@ final class OutboundSnapshot implements Runnable {
             env.metrics().sendFailed(peer.memberId(), 1);
             result.completeExceptionally(
                     new TransportException(
-                            "a snapshot did not reach peer %x: %s"
+                            "failed to send snapshot to peer %x: %s"
+                                    .formatted(peer.memberId(), failure.getMessage())
                                     .formatted(peer.memberId(), failure.getMessage()),
                             failure));
         }
@@ -98,7 +100,7 @@ final class OutboundSnapshot implements Runnable {
             body.writeTo(chunks);
             chunks.complete();
         } catch (IOException | RuntimeException | Error e) {
-            // The refusal of the receiver says more than the broken pipe that follows it.
+            // The receiver's rejection is more informative than the broken pipe that follows it.
             if (response.isCompletedExceptionally()) awaitResponse(response);
             abort(current, e);
             throw e;
@@ -129,25 +131,26 @@ final class OutboundSnapshot implements Runnable {
                 switch (frame.kind()) {
                     case SNAPSHOT_ACCEPTED -> response.complete(null);
                     case SNAPSHOT_REJECTED ->
-                            throw new IOException("the peer says: " + frame.text());
-                    // It only says that the peer is alive.
+                            throw new IOException(
+                                    "the peer rejected the snapshot: " + frame.text());
+                    // A keep-alive.
                     case PONG -> {}
-                    default -> throw new IOException("the peer answered with " + frame.kind());
+                    default -> throw new IOException("unexpected response frame " + frame.kind());
                 }
             }
         } catch (IOException e) {
             response.completeExceptionally(e);
-            // Ends a write that the peer does not take any more.
+            // Aborts a write that is blocked because the peer has stopped reading.
             current.close();
         }
     }
 
-    /** Hears of bytes that were sent. */
+    /** Counts transferred bytes. */
     interface ByteCounter {
         void add(long add);
     }
 
-    /** Bytes as frames of bounded size. */
+    /** Splits the output into frames of bounded size. */
     private static final class ChunkOutputStream extends OutputStream {
         private static final int CHUNK_BYTES = 256 << 10;
 

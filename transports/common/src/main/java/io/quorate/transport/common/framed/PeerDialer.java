@@ -21,7 +21,7 @@ import java.util.List;
 
 import javax.net.ssl.SSLException;
 
-/** Makes connections to peers, up to the point where the peer has let this member in. */
+/** Opens connections to peers and performs the handshake. */
 final class PeerDialer {
     private final TransportEnv env;
     private final TransportSettings settings;
@@ -42,7 +42,7 @@ final class PeerDialer {
     /**
      * Connects to one URL of a peer.
      *
-     * @throws PeerRejectedException when one of the two does not want to talk to the other
+     * @throws PeerRejectedException if either side rejects the other
      */
     FramedConnection dial(Peer peer, MemberUrl url, Handshake.ConnectionType streamType)
             throws IOException {
@@ -62,14 +62,14 @@ final class PeerDialer {
             if (e.requiresTls()) {
                 throw new IOException(
                         url
-                                + " is answered with TLS; use https in the peer URLs of all"
-                                + " members, and give each keys by --peer-cert-file and"
-                                + " --peer-key-file",
+                                + " responded with TLS; use https in the peer URLs of all members,"
+                                + " and set --peer-cert-file and --peer-key-file on each",
                         e);
             }
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
-                    "the server at %s does not answer in the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp beside members of etcd), and check the peer URL"
+                    "the server at %s does not speak the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp if there are etcd members), and check the peer URL"
+                            .formatted(url, carrier.name())
                             .formatted(url, carrier.name()));
         } finally {
             if (!done) raw.close();
@@ -84,7 +84,7 @@ final class PeerDialer {
         return spilling ? new SpillingSocket(socket.getChannel()) : socket;
     }
 
-    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
+    /** Tries each address of the host, because the peer may listen on only one. */
     private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout)
             throws IOException {
         IOException first = null;
@@ -108,7 +108,7 @@ final class PeerDialer {
                     .map(address -> new InetSocketAddress(address, url.port()))
                     .toList();
         } catch (UnknownHostException e) {
-            // A carrier may need the name only; the others say that it is unknown.
+            // Some carriers need only the name; the others will report the unknown host.
             return List.of(InetSocketAddress.createUnresolved(url.host(), url.port()));
         }
     }
@@ -154,8 +154,7 @@ final class PeerDialer {
         switch (response.kind()) {
             case WELCOME -> {}
             case REJECTED -> throw PeerRejectedException.decode(response.payload());
-            default ->
-                    throw new IOException("the peer answered the greeting with " + response.kind());
+            default -> throw new IOException("unexpected handshake response " + response.kind());
         }
     }
 }

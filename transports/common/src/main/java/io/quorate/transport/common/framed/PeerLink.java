@@ -23,31 +23,34 @@ import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLException;
 
 /**
- * Messages to one peer: a queue, a connection, and the thread that brings one to the other.
+ * Sends messages to one peer. It has a queue, a connection and a writer thread.
  *
  * <pre>
- * first attempt --welcome--> connected --failure--> broken --welcome--> connected
- *       \--failure--> broken
+ * connecting --handshake--> connected --failure--> disconnected --handshake--> connected
+ *      \--failure--> disconnected
  *
- * first attempt, connected   messages are queued
- * broken                     messages are dropped, for they would be old when they arrived
+ * connecting, connected   messages are queued
+ * disconnected            messages are dropped, because they would arrive stale
  * </pre>
  *
- * A second thread reads the answers to pings; when none comes for too long it cuts the connection,
- * which also ends a write that hangs.
+ * A second thread reads the responses to pings. If none arrives in time it closes the connection,
+ * which also aborts a blocked write.
  *
- * <p>While nothing waits, the sender writes short messages by itself, if the connection can take
- * them without waiting: to wake the link's thread costs as much as the write. That thread is then
- * for pings, long messages and slow peers.
+ * <p>If the queue is empty and the socket is writable, the sender writes small messages directly,
+ * because waking the writer thread costs as much as the write. That thread then handles only pings,
+ * large messages and slow peers.
  *
- * <p>The thread is one of the platform. A virtual one that waits for a socket is woken by a poller,
- * which itself has to be woken, then by a carrier; on the way of a put to a follower and back that
- * is half of the processor time, and a third of the wait of a lone client.
+ * <p>The writer is a platform thread. A virtual thread that blocks on a socket is woken through a
+ * poller and a carrier thread. For a put that is replicated to a follower, that accounts for half
+ * of the CPU time and a third of a single client's latency.
  */
 final class PeerLink {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
-    /** To sum and encrypt more would keep the sender longer than to wake the link's thread. */
+    /**
+     * Checksumming and encrypting more than this takes the sender longer than waking the writer
+     * thread.
+     */
     private static final int MAX_DIRECT_WRITE_BYTES = 32 << 10;
 
     private final Peer peer;
@@ -59,7 +62,8 @@ final class PeerLink {
     private final MessageQueue queue;
 
     /**
-     * Held from taking messages to their flush, so that none overtakes. Senders never wait for it.
+     * Held from dequeuing to flushing, to preserve the order of messages. Senders only try to
+     * acquire it.
      */
     private final ReentrantLock writeLock = new ReentrantLock();
 
@@ -69,7 +73,7 @@ final class PeerLink {
     private volatile boolean overflowing;
     private volatile long connectedSince;
 
-    /** Why TLS failed when that was last told; for the link's own thread. */
+    /** The TLS error that was logged last. Confined to the writer thread. */
     private String lastTlsError = "";
 
     PeerLink(
@@ -92,12 +96,15 @@ final class PeerLink {
         return peer;
     }
 
-    /** See {@link io.quorate.spi.transport.Transport#sendAll}. */
+    /** Sends messages without blocking; see {@link io.quorate.spi.transport.Transport#sendAll}. */
     void send(List<byte[]> messages) {
         if (!writeDirectly(messages)) messages.forEach(this::enqueue);
     }
 
-    /** Whether the messages were written, or lost with the connection. */
+    /**
+     * Tries to write on the calling thread. Returns true if the messages were written or the
+     * connection failed, and false if they must be queued.
+     */
     private boolean writeDirectly(List<byte[]> messages) {
         FramedConnection current = connection;
         long bytes = bytes(messages);
@@ -113,7 +120,7 @@ final class PeerLink {
         } finally {
             writeLock.unlock();
         }
-        // The link's thread drains the spill, or connects anew.
+        // The writer thread drains the spilled bytes, or reconnects.
         if (!current.isWritable()) queue.wakeup();
         return true;
     }
@@ -127,7 +134,7 @@ final class PeerLink {
     private void enqueue(byte[] message) {
         if (queue.offer(message)) return;
         env.metrics().sendFailed(peer.memberId(), 1);
-        // Once for each time that the queue overflows, not once for each message.
+        // Report once per overflow, not once per message.
         if (connected && !overflowing) {
             overflowing = true;
             handler.onUnreachable(peer.memberId());
@@ -138,7 +145,7 @@ final class PeerLink {
         return connected ? OptionalLong.of(connectedSince) : OptionalLong.empty();
     }
 
-    /** Ends the link; its thread ends soon after. */
+    /** Closes the link. Its thread exits shortly afterwards. */
     void close() {
         closed = true;
         queue.close();
@@ -158,18 +165,22 @@ final class PeerLink {
                 queue.sleep(settings.backoffNanos(failures));
             }
         } catch (InterruptedException e) {
-            throw new AssertionError("nobody interrupts this thread", e);
+            throw new AssertionError("unexpected interrupt", e);
         }
     }
 
-    /** One connection from its beginning to its end; false when there was none. */
+    /**
+     * Dials the peer and serves the connection until it ends. Returns false if none was
+     * established.
+     */
     private boolean runConnection(int failures) throws InterruptedException {
         if (urls.isEmpty()) return false;
         MemberUrl url = urls.get(failures % urls.size());
         boolean established = false;
         try (FramedConnection current = dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
             connection = current;
-            // After the assignment, so that either this or end() sees the other.
+            // Checked after the assignment, so that a concurrent close() cannot miss the
+            // connection.
             if (closed) return false;
             established = true;
             onConnected(url);
@@ -201,8 +212,8 @@ final class PeerLink {
     }
 
     /**
-     * A peer that is down is nothing to tell every second, and nothing to warn of. One that refuses
-     * this member may have been down before.
+     * Warns of a lost connection and of each new TLS error. A peer that is merely down is logged
+     * once, at INFO.
      */
     private void logFailure(MemberUrl url, boolean established, int failures, Exception e) {
         boolean newTlsError =
@@ -236,7 +247,7 @@ final class PeerLink {
             }
             batch.clear();
         }
-        throw new IOException("the peer does not answer");
+        throw new IOException("the peer is not responding");
     }
 
     private void write(FramedConnection current, List<byte[]> batch, boolean ping)
@@ -261,7 +272,7 @@ final class PeerLink {
                 }
             }
         } catch (IOException e) {
-            // The writer finds the connection closed and says so.
+            // The writer thread will find the connection closed and report it.
         }
     }
 

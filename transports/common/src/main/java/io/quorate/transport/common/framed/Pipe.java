@@ -4,21 +4,18 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** Two streams of bytes, one in each direction. One thread reads and one at a time writes. */
+/** A bidirectional byte stream. One thread may read, and one thread at a time may write. */
 public interface Pipe extends AutoCloseable {
-    /** Fails with an {@link IOException} when a read waits too long. */
+    /** Returns the input. A read that times out throws {@link IOException}. */
     InputStream in();
 
-    /** Blocks while the other side does not take what is written. */
+    /** Returns the output. Writes block while the peer is not reading. */
     OutputStream out();
 
-    /** A read that waits longer than this fails; 0 waits for ever. */
+    /** Sets the read timeout in milliseconds; 0 disables it. */
     void setReadTimeout(int millis) throws IOException;
 
-    /**
-     * Cuts the connection at once, also under threads that read or write. A second call does
-     * nothing.
-     */
+    /** Closes the connection immediately, aborting blocked reads and writes. Idempotent. */
     @Override
     void close();
 }

@@ -1,15 +1,15 @@
 package io.quorate.transport.common.framed;
 
-/** What a carrier needs to know of the frames that it carries. */
+/** The connection preface of the framed protocol, for use by carriers. */
 public final class Preface {
     private Preface() {}
 
-    /** The first bytes of each direction. */
+    /** Returns the bytes that each side sends first. */
     public static byte[] bytes() {
         return FrameCodec.PREFACE.clone();
     }
 
-    /** Whether this is the head of a preface. */
+    /** Returns whether the given bytes are the start of a preface. */
     public static boolean matches(byte[] prefix) {
         return FrameCodec.isPrefacePrefix(prefix);
     }

@@ -3,7 +3,10 @@ package io.quorate.transport.common.framed;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The body of a snapshot that comes in; ends only where the sender said that it ends. */
+/**
+ * The body of an inbound snapshot. It reports the end of the stream only after the sender's end
+ * frame.
+ */
 final class SnapshotInputStream extends InputStream {
     private static final byte[] EMPTY = {};
 
@@ -18,7 +21,7 @@ final class SnapshotInputStream extends InputStream {
         this.received = received;
     }
 
-    /** Whether everything was read, end mark included; reads the mark if it comes next. */
+    /** Returns whether all data has been read. Consumes the end frame if it is next. */
     boolean atEnd() throws IOException {
         return !fill();
     }
@@ -48,8 +51,11 @@ final class SnapshotInputStream extends InputStream {
                     received.add(chunk.length);
                 }
                 case SNAPSHOT_END -> finished = true;
-                case SNAPSHOT_ABORT -> throw new IOException("the sender gave up: " + frame.text());
-                default -> throw new IOException("inside a snapshot came " + frame.kind());
+                case SNAPSHOT_ABORT ->
+                        throw new IOException("the sender aborted the snapshot: " + frame.text());
+                default ->
+                        throw new IOException(
+                                "unexpected frame " + frame.kind() + " inside a snapshot");
             }
         }
         return position < chunk.length;

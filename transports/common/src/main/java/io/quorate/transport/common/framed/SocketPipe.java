@@ -6,9 +6,9 @@ import java.io.OutputStream;
 import java.net.Socket;
 
 /**
- * The streams of a socket as they are.
+ * A pipe that uses the streams of a socket directly.
  *
- * @param raw below TLS if there is any
+ * @param raw the underlying socket, without TLS
  */
 public record SocketPipe(Socket raw, InputStream in, OutputStream out) implements Pipe {
     @Override
@@ -16,13 +16,13 @@ public record SocketPipe(Socket raw, InputStream in, OutputStream out) implement
         raw.setSoTimeout(millis);
     }
 
-    /** It is the socket below that closes: TLS would first wait for a write that hangs. */
+    /** Closes the raw socket, because closing the TLS socket would wait for a blocked write. */
     @Override
     public void close() {
         try {
             raw.close();
         } catch (IOException e) {
-            // It is of no use any more, which is all that was wanted.
+            // The socket is unusable either way.
         }
     }
 }

@@ -15,15 +15,16 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A socket whose writes can be told not to wait: what the system does not take at once is spilled
- * to the heap, until a thread that may wait calls {@link #drain}. It lies below TLS, so writes
- * through TLS do not wait either. Writers bound the spill, by writing no more while there is one.
+ * A socket with optionally non-blocking writes. Bytes that the kernel does not accept immediately
+ * are spilled to the heap until a thread calls {@link #drain}. The socket sits below TLS, so TLS
+ * writes do not block either. Writers must bound the spill by not writing while there is one.
  *
- * <p>One thread may read and one may drain, while any thread writes or closes.
+ * <p>One thread may read and one may drain; any thread may write or close.
  */
 final class SpillingSocket extends ChannelSocket {
     /**
-     * The JDK copies all that a write is given out of the heap, however little the system takes.
+     * The JDK copies the whole buffer off the heap on each write, however little the kernel
+     * accepts.
      */
     private static final int MAX_WRITE_BYTES = 128 << 10;
 
@@ -36,7 +37,9 @@ final class SpillingSocket extends ChannelSocket {
     private volatile boolean blockingWrites = true;
 
     /**
-     * @param channel connected; belongs to this socket from now on, also when this fails
+     * Wraps a channel.
+     *
+     * @param channel a connected channel, which this socket owns even if the constructor fails
      */
     SpillingSocket(SocketChannel channel) throws IOException {
         super(channel);
@@ -59,7 +62,7 @@ final class SpillingSocket extends ChannelSocket {
         writable = writes;
     }
 
-    /** Until this is called, writes wait as those of any socket do, which handshakes rely on. */
+    /** Makes writes non-blocking. Until then they block as usual, which handshakes rely on. */
     void enableSpilling() {
         blockingWrites = false;
     }
@@ -70,7 +73,7 @@ final class SpillingSocket extends ChannelSocket {
         }
     }
 
-    /** Waits until the system has taken all that was written, or the socket is closed. */
+    /** Waits until all spilled bytes are written or the socket is closed. */
     void drain() throws IOException {
         while (!tryWriteSpill()) await(writable, 0);
     }
@@ -91,7 +94,7 @@ final class SpillingSocket extends ChannelSocket {
         }
     }
 
-    /** Whether the system took all. */
+    /** Writes without blocking, and returns whether the kernel accepted all bytes. */
     private boolean tryWrite(ByteBuffer bytes) throws IOException {
         int end = bytes.limit();
         while (bytes.hasRemaining()) {
@@ -113,7 +116,7 @@ final class SpillingSocket extends ChannelSocket {
             long remainingMillis =
                     timeout - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
             if (timeout > 0 && remainingMillis <= 0) {
-                throw new SocketTimeoutException("nothing came in " + timeout + " ms");
+                throw new SocketTimeoutException("read timed out after " + timeout + " ms");
             }
             await(readable, timeout > 0 ? remainingMillis : 0);
         }
@@ -128,7 +131,8 @@ final class SpillingSocket extends ChannelSocket {
     }
 
     /**
-     * Does not wait, as to close a selector does for the thread in it: raft's thread may call this.
+     * Closes the selectors asynchronously, because that waits for selecting threads and the Raft
+     * thread may call this method.
      */
     @Override
     public void close() throws IOException {
@@ -136,12 +140,12 @@ final class SpillingSocket extends ChannelSocket {
         super.close();
     }
 
-    /** Ends the waits, and lets the system close the channel. */
+    /** Wakes the waiting threads and lets the channel finish closing. */
     private void closeSelectors() {
         try (readable) {
             writable.close();
         } catch (IOException e) {
-            // They are of no use any more, which is all that was wanted.
+            // The selectors are unusable either way.
         }
     }
 }

@@ -44,7 +44,10 @@ class SpillingSocketTest {
         peer.close();
     }
 
-    /** Writes from one array until megabytes are spilled, and returns all that was written. */
+    /**
+     * Writes from one reused array until several megabytes are spilled, and returns all bytes
+     * written.
+     */
     private byte[] overfill() throws IOException {
         var written = new ByteArrayOutputStream();
         Random random = new Random(1);

@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A name server for tests (RFC 1035, RFC 2782): services and IPv4 addresses, on a UDP port. */
+/** A UDP name server for tests that serves SRV and A records (RFC 1035, RFC 2782). */
 public final class FakeNameServer implements AutoCloseable {
     private static final int TYPE_A = 1;
     private static final int TYPE_SRV = 33;
@@ -36,21 +36,21 @@ public final class FakeNameServer implements AutoCloseable {
     /** An SRV record. */
     public record Service(int priority, int weight, int port, String host) {}
 
-    /** A server on a port that the system chose. */
+    /** Starts a server on an ephemeral loopback port. */
     public FakeNameServer(Map<String, List<Service>> services) throws IOException {
         this(0, services);
     }
 
     /**
-     * A server on this port of the loopback address, 0 for any.
+     * Starts a server on the given loopback port, or on an ephemeral one for 0.
      *
-     * @param services by their names, in lower case and without a dot at the end
+     * @param services the SRV records by name, in lower case and without a trailing dot
      */
     public FakeNameServer(int port, Map<String, List<Service>> services) throws IOException {
         this(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), services);
     }
 
-    /** A server at any address of its machine. */
+    /** Starts a server on the given local address. */
     public FakeNameServer(InetSocketAddress address, Map<String, List<Service>> services)
             throws IOException {
         this.services.putAll(services);
@@ -58,30 +58,30 @@ public final class FakeNameServer implements AutoCloseable {
         Thread.ofPlatform().daemon().name("name-server").start(this::serve);
     }
 
-    /** From now on the service runs there. */
+    /** Sets the SRV records of a name. */
     public FakeNameServer serve(String name, Service... targets) {
         services.put(name, List.of(targets));
         return this;
     }
 
-    /** From now on the host has these addresses, in this order. */
+    /** Sets the A records of a host, in the given order. */
     public FakeNameServer addHost(String name, String... ipAddresses) {
         addresses.put(name, List.of(ipAddresses));
         return this;
     }
 
-    /** From now on each answer begins with another record, as from servers that spread the load. */
+    /** Rotates the records in each subsequent response, like round-robin DNS. */
     public FakeNameServer rotateRecords() {
         rotating = true;
         return this;
     }
 
-    /** The port it is asked at. */
+    /** Returns the bound port. */
     public int port() {
         return socket.getLocalPort();
     }
 
-    /** As the JDK wants it named. */
+    /** Returns the server's URL in JNDI format. */
     public String url() {
         return "dns://127.0.0.1:" + port();
     }

@@ -28,6 +28,7 @@ import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.io.Closer;
 import org.apache.hc.core5.io.ModalCloseable;
 import org.apache.hc.core5.util.CharArrayBuffer;
+import org.jspecify.annotations.Nullable;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -77,7 +78,7 @@ final class ClientConnection implements ModalCloseable {
 
     private volatile boolean closed;
     private volatile boolean timedOut;
-    private DefaultBHttpClientConnection http;
+    private @Nullable DefaultBHttpClientConnection http;
 
     ClientConnection(
             MemberUrl origin, Optional<MemberUrl> proxy, TlsLayer tls, Duration connectTimeout) {
@@ -198,7 +199,8 @@ final class ClientConnection implements ModalCloseable {
 
     private void setSocket(Socket opened) throws IOException {
         socket = opened;
-        // After the assignment, so that either this thread or close() sees the other.
+        // Checked after the assignment, so that either this thread or close() observes the other's
+        // write.
         if (closed) throw new ClosedChannelException();
     }
 

@@ -99,7 +99,8 @@ public final class HttpClient implements AutoCloseable {
             }
             return replaceConnection(entry).exchange(request, headerDeadline, deadline);
         } catch (SocketTimeoutException e) {
-            // Whatever silenced this connection has probably silenced the idle ones too.
+            // The cause of this timeout has probably also broken the idle connections to the same
+            // origin.
             pool.enumAvailable(idle -> {
                 if (idle.getRoute().equals(origin)) idle.discardConnection(CloseMode.IMMEDIATE);
             });
@@ -115,7 +116,8 @@ public final class HttpClient implements AutoCloseable {
         ClientConnection connection =
                 new ClientConnection(entry.getRoute(), proxy, tls, connectTimeout);
         entry.assignConnection(connection);
-        // After the assignment, so that either this thread or close() sees the other.
+        // Checked after the assignment, so that either this thread or close() observes the other's
+        // write.
         if (pool.isShutdown()) throw closedException();
         CompletableFuture.delayedExecutor(CONNECTION_LIFETIME_SECONDS + 1, TimeUnit.SECONDS)
                 .execute(pool::closeExpired);

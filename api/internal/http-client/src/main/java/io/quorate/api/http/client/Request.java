@@ -45,7 +45,10 @@ public record Request(
         headers = Collections.unmodifiableMap(new LinkedHashMap<>(headers));
     }
 
-    /** Creates a request without a body, idempotent if it is a GET, for a response of 16 MiB. */
+    /**
+     * Creates a request without a body and with a response limit of 16 MiB. It is idempotent if the
+     * method is GET.
+     */
     public static Request of(String method, String target, Duration timeout) {
         return new Request(
                 method,
@@ -74,7 +77,7 @@ public record Request(
         return with(copy -> copy.idempotent = true);
     }
 
-    /** Returns a copy that fails when the server is silent for the given time. */
+    /** Returns a copy that fails if the server sends nothing for the given time. */
     public Request withReadTimeout(Duration limit) {
         return with(copy -> copy.readTimeout = limit);
     }

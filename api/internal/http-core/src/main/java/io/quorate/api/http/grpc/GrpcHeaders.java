@@ -10,7 +10,7 @@ import java.util.Base64;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Between gRPC's metadata and HTTP/2's header fields ("gRPC over HTTP2", the protocol's page). */
+/** Converts between gRPC metadata and HTTP/2 header fields, as specified in "gRPC over HTTP2". */
 public final class GrpcHeaders {
     public static final String STATUS = "grpc-status";
     static final String MESSAGE = "grpc-message";
@@ -22,7 +22,7 @@ public final class GrpcHeaders {
     private static final byte[] OK_TRAILERS =
             new HeaderBlockBuilder().add("grpc-status", "0").build();
 
-    /** Clients choose header names, so this stops growing. */
+    /** Bounds the key cache, because clients choose the header names. */
     private static final int MAX_CACHED_KEYS = 512;
 
     private static final int MAX_CACHED_NAME_LENGTH = 64;
@@ -33,10 +33,10 @@ public final class GrpcHeaders {
     private GrpcHeaders() {}
 
     /**
-     * The metadata a handler or a client sees: all but the pseudo headers, the status, {@code
+     * Returns the application metadata: all fields except pseudo-headers, the status, {@code
      * content-type} and {@code te}.
      *
-     * @throws IllegalArgumentException for a name or a base64 value that is none
+     * @throws IllegalArgumentException if a name or a base64 value is invalid
      */
     public static Metadata toMetadata(ReceivedHeaders headers) {
         Metadata metadata = new Metadata();
@@ -50,7 +50,7 @@ public final class GrpcHeaders {
             }
             if (name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
                 var key = Metadata.Key.of(name, Metadata.BINARY_BYTE_MARSHALLER);
-                // Several values may share a header, separated by commas.
+                // A header may carry several comma-separated values.
                 for (String value : headers.value(i).split(",", -1)) {
                     metadata.put(key, Base64.getDecoder().decode(value.strip()));
                 }
@@ -72,13 +72,18 @@ public final class GrpcHeaders {
         return key;
     }
 
-    /** Response headers without metadata or compression; shared, not to be changed. */
+    /**
+     * Returns the encoded response headers without metadata or compression. The array is shared and
+     * must not be modified.
+     */
     public static byte[] defaultResponseHeaders() {
         return RESPONSE_HEADERS;
     }
 
     /**
-     * @param encoding the message encoding, or "identity"
+     * Encodes response headers.
+     *
+     * @param encoding the message encoding, or {@code identity}
      */
     public static byte[] responseHeaders(Metadata metadata, String encoding) {
         if (metadata.keys().isEmpty() && encoding.equals("identity")) {
@@ -93,7 +98,9 @@ public final class GrpcHeaders {
     }
 
     /**
-     * @param headersSent false makes a "trailers-only" answer, with the response headers in it
+     * Encodes trailers.
+     *
+     * @param headersSent false for a Trailers-Only response, which includes the response headers
      */
     public static byte[] trailers(Status status, Metadata metadata, boolean headersSent) {
         if (headersSent && status.isOk() && metadata.keys().isEmpty()) {
@@ -112,8 +119,8 @@ public final class GrpcHeaders {
     }
 
     /**
-     * An answer for a request that is not gRPC: plain HTTP status, and gRPC's for clients that
-     * look.
+     * Encodes the response to an invalid gRPC request: an HTTP error status, plus a gRPC status for
+     * clients that read it.
      */
     public static byte[] httpError(int httpStatus, Status status) {
         return new HeaderBlockBuilder()
@@ -144,7 +151,7 @@ public final class GrpcHeaders {
         }
     }
 
-    /** UTF-8 bytes outside of printable ASCII, and '%', as %XX. */
+    /** Percent-encodes {@code %} and all UTF-8 bytes outside printable ASCII. */
     static String percentEncode(String message) {
         byte[] bytes = message.getBytes(StandardCharsets.UTF_8);
         StringBuilder out = new StringBuilder(bytes.length + 16);
@@ -160,7 +167,7 @@ public final class GrpcHeaders {
         return out.toString();
     }
 
-    /** The reverse of {@link #percentEncode}; what is malformed stays as it is. */
+    /** Reverses {@link #percentEncode}. Malformed escapes are left unchanged. */
     static String percentDecode(String text) {
         if (text.indexOf('%') < 0) {
             return text;
@@ -182,10 +189,10 @@ public final class GrpcHeaders {
     }
 
     /**
-     * The head of a request.
+     * Encodes request headers.
      *
-     * @param timeoutNanos what is left of the deadline; empty for none
-     * @param encoding of the messages, or "identity"
+     * @param timeoutNanos the time remaining until the deadline; empty for none
+     * @param encoding the message encoding, or {@code identity}
      */
     public static byte[] requestHeaders(
             boolean tls,
@@ -211,7 +218,10 @@ public final class GrpcHeaders {
         return block.build();
     }
 
-    /** In the finest unit that fits eight digits, never less than 1 ns. */
+    /**
+     * Formats a {@code grpc-timeout} value of at least 1 ns, in the finest unit that fits in eight
+     * digits.
+     */
     public static String formatTimeout(long nanos) {
         long amount = Math.max(1, nanos);
         String units = "numSMH";
@@ -223,7 +233,10 @@ public final class GrpcHeaders {
         return Long.toString(amount) + units.charAt(unit);
     }
 
-    /** The status of a response or of trailers (the gRPC protocol, "Responses"). */
+    /**
+     * Extracts the gRPC status from response headers or trailers ("gRPC over HTTP2", section
+     * "Responses").
+     */
     public static Status parseStatus(ReceivedHeaders headers) {
         String code = headers.first(STATUS);
         if (code.isEmpty()) {
@@ -239,7 +252,7 @@ public final class GrpcHeaders {
         return message.isEmpty() ? status : status.withDescription(percentDecode(message));
     }
 
-    /** For an answer of something that is no gRPC server ("HTTP to gRPC Status Code Mapping"). */
+    /** Derives a status from a non-gRPC response, following "HTTP to gRPC Status Code Mapping". */
     public static Status fromHttpStatus(String code, String contentType) {
         Status status =
                 switch (code) {
@@ -255,9 +268,10 @@ public final class GrpcHeaders {
     }
 
     /**
-     * Nanoseconds of a {@code grpc-timeout}; empty for none.
+     * Parses a {@code grpc-timeout} value.
      *
-     * @throws IllegalArgumentException when it is not 1 to 8 digits and a unit
+     * @return the timeout in nanoseconds, or empty if the value is empty
+     * @throws IllegalArgumentException unless the value consists of 1 to 8 digits and a unit
      */
     public static OptionalLong parseTimeout(String value) {
         if (value.isEmpty()) {
@@ -285,7 +299,7 @@ public final class GrpcHeaders {
                     case 'n' -> 1L;
                     default -> throw malformedTimeout(value);
                 };
-        // 99999999 hours do not fit; 292 years are as good as for ever.
+        // 99999999 hours overflow a long, so saturate at about 292 years.
         return OptionalLong.of(amount > Long.MAX_VALUE / unit ? Long.MAX_VALUE : amount * unit);
     }
 

@@ -17,7 +17,8 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Messages to and from gRPC's length-prefixed form: a flag byte, four bytes of length, the payload.
+ * Converts messages to and from gRPC's Length-Prefixed-Message format: a compression flag, a
+ * four-byte length and the payload.
  */
 public final class GrpcMessageCodec {
     public static final int PREFIX_BYTES = 5;
@@ -25,11 +26,12 @@ public final class GrpcMessageCodec {
     private GrpcMessageCodec() {}
 
     /**
-     * Parses a message.
+     * Parses a message, decompressing it if necessary. The marshaller may throw {@code
+     * StatusRuntimeException}.
      *
-     * @param maxBytes limit of the decompressed size
-     * @throws StatusException RESOURCE_EXHAUSTED for one that is larger decompressed, INTERNAL for
-     *     one that cannot be decompressed; a marshaller may throw StatusRuntimeException
+     * @param maxBytes the maximum decompressed size in bytes
+     * @throws StatusException RESOURCE_EXHAUSTED if the decompressed message is too large; INTERNAL
+     *     if decompression fails
      */
     public static <T> T parse(
             MethodDescriptor.Marshaller<T> marshaller,
@@ -64,7 +66,7 @@ public final class GrpcMessageCodec {
         }
     }
 
-    /** Serializes a message with its prefix into one array. */
+    /** Serializes a message and its prefix into one array. */
     public static <T> byte[] frame(MethodDescriptor.Marshaller<T> marshaller, T message) {
         try (InputStream in = marshaller.stream(message)) {
             if (in instanceof KnownLength) {
@@ -81,7 +83,7 @@ public final class GrpcMessageCodec {
         }
     }
 
-    /** As {@link #frame}, compressed. */
+    /** Serializes and compresses a message, and adds its prefix. */
     public static <T> byte[] frame(
             MethodDescriptor.Marshaller<T> marshaller, T message, Compressor compressor) {
         ByteArrayOutputStream compressedBytes = new ByteArrayOutputStream(1024);
@@ -110,14 +112,20 @@ public final class GrpcMessageCodec {
             ArraySink sink = new ArraySink(target, offset);
             drainable.drainTo(sink);
             if (sink.position != offset + length) {
-                throw new IOException("message of " + length + " bytes wrote another number");
+                throw new IOException(
+                        "serialized message differs from its declared length of "
+                                + length
+                                + " bytes");
             }
         } else if (in.readNBytes(target, offset, length) != length) {
-            throw new IOException("message is shorter than the " + length + " bytes it announced");
+            throw new IOException(
+                    "serialized message is shorter than its declared length of "
+                            + length
+                            + " bytes");
         }
     }
 
-    /** Tells protobuf's marshaller the size, which lets it parse from one array. */
+    /** Exposes its length, which lets the protobuf marshaller parse from a single array. */
     private static final class ArrayStream extends ByteArrayInputStream implements KnownLength {
         ArrayStream(byte[] bytes) {
             super(bytes);

@@ -5,6 +5,8 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Optional;
@@ -12,23 +14,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 
 /**
- * The receiving half of a call: cuts DATA into messages, keeps those nobody has asked for yet, and
- * gives the client window credit as they are taken.
+ * The inbound half of a call. Splits DATA frames into length-prefixed gRPC messages, queues them
+ * until they are requested, and returns flow-control credit to the peer as they are consumed.
  *
- * <p>Credit comes back when a message is taken by the call, so a call that does not {@code request}
- * holds at most one window. The exception is a message larger than half the window, which gets
- * credit while it is being put together: if it is the next to be delivered, if it has been asked
- * for, and if the connection's {@link ReassemblyBudget} has granted it.
+ * <p>Credit is normally returned when the call consumes a message, so a call that does not {@code
+ * request} buffers at most one window. A message larger than half the window instead gets credit
+ * during reassembly, provided that it is the next to be delivered, it has been requested, and the
+ * connection's {@link ReassemblyBudget} has granted a reservation.
  *
- * <p>Thread-safe: fed by the reader, emptied by the call's thread. Lock order: this monitor comes
- * last, callbacks are made without it.
+ * <p>Thread-safe: the reader thread produces and the call's thread consumes. This monitor is last
+ * in the lock order, and no callback runs under it.
  */
 public final class MessageDeframer {
     /**
-     * A message as received.
+     * A received message.
      *
-     * @param bytes its payload
-     * @param compressed whether the payload is encoded as the header grpc-encoding says
+     * @param bytes the payload
+     * @param compressed whether the payload is compressed with the algorithm named by {@code
+     *     grpc-encoding}
      */
     public record Message(byte[] bytes, boolean compressed) {}
 
@@ -46,7 +49,7 @@ public final class MessageDeframer {
     private final ArrayDeque<Message> completeMessages = new ArrayDeque<>(2);
     private final byte[] prefix = new byte[PREFIX_BYTES];
     private int prefixBytes;
-    private byte[] body;
+    private byte @Nullable [] body;
     private int bodyBytes;
     private int bodyLength;
 
@@ -55,10 +58,13 @@ public final class MessageDeframer {
     private int bufferedBytes;
     private int requested;
 
-    /** Bytes of the unfinished message that were credited already. */
+    /** The bytes of the incomplete message for which credit has already been returned. */
     private int creditedEarly;
 
-    /** The same for complete messages not yet taken: only the first of them can have had any. */
+    /**
+     * The same for complete, unconsumed messages. Only the first of them can have received early
+     * credit.
+     */
     private int completeCreditedEarly;
 
     private boolean large;
@@ -68,8 +74,10 @@ public final class MessageDeframer {
     private boolean discarded;
 
     /**
-     * @param requested messages wanted from the start: 1 for a method whose client sends one,
-     *     because its handler is started only when that has come
+     * Creates a deframer.
+     *
+     * @param requested the initial demand. It is 1 for a server call with a single request, whose
+     *     handler starts only after that message has arrived
      */
     public MessageDeframer(
             int windowBytes,
@@ -88,15 +96,15 @@ public final class MessageDeframer {
     }
 
     /**
-     * Takes the payload of a DATA frame.
+     * Processes the payload of a DATA frame.
      *
-     * @param flowControlledBytes what the frame counts for flow control: payload and padding
-     * @return the status the call must end with, if it must
-     * @throws Http2ConnectionException FLOW_CONTROL_ERROR when the client ignores the window
+     * @param flowControlledBytes the size of the frame for flow control: payload and padding
+     * @return the status with which the call must fail, or empty
+     * @throws Http2ConnectionException FLOW_CONTROL_ERROR if the peer exceeds the window
      */
     public Optional<Status> onData(byte[] bytes, int offset, int length, int flowControlledBytes)
             throws Http2ConnectionException {
-        // A large message must return its reservation before the next message begins.
+        // A large message must release its reservation before the next message begins.
         int remaining = remainingLargeMessageBytes();
         if (remaining == 0 || remaining >= length) {
             return accept(bytes, offset, length, flowControlledBytes);
@@ -122,7 +130,7 @@ public final class MessageDeframer {
             receiveWindow -= flowControlledBytes;
             if (receiveWindow < 0) {
                 throw new Http2ConnectionException(
-                        Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA over the stream's window");
+                        Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA exceeds the stream window");
             }
             addBufferedBytes(length);
             failure = deframe(bytes, offset, offset + length);
@@ -171,7 +179,7 @@ public final class MessageDeframer {
         }
         int length = Http2Frames.getInt(prefix, 1);
         if (length < 0 || length > maxMessageBytes) {
-            // grpc-go's words: what etcd's clients have always seen (GS-04).
+            // The message of grpc-go, which etcd's clients expect.
             return Optional.of(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "grpc: received message larger than max ("
@@ -182,7 +190,8 @@ public final class MessageDeframer {
         }
         bodyLength = length;
         bodyBytes = 0;
-        // The announced length is not trusted: memory follows the bytes that really come.
+        // The declared length is untrusted, so the buffer grows only with the bytes actually
+        // received.
         body = new byte[Math.min(length, 2 * available)];
         large = length > windowBytes / 2 - PREFIX_BYTES;
         if (large) {
@@ -209,10 +218,11 @@ public final class MessageDeframer {
     }
 
     /**
-     * A complete message waits under the connection's byte limit, no longer under the budget.
+     * Ends the reservation of a complete or discarded message. Complete messages count against the
+     * connection's buffer limit instead.
      *
-     * @return what to tell the budget once the monitor is free: it may grant to another call at
-     *     once
+     * @return the action to run on the budget after releasing the monitor, because it may
+     *     immediately call another deframer
      */
     private Runnable endReservation() {
         if (!large || body != null && !discarded) {
@@ -235,7 +245,7 @@ public final class MessageDeframer {
         }
     }
 
-    /** The budget has room for the message being put together. */
+    /** Called when the budget grants the reservation for the message being reassembled. */
     void onReservationGranted(int bytes) {
         int increment;
         boolean stale;
@@ -253,12 +263,12 @@ public final class MessageDeframer {
         sendWindowUpdate(increment);
     }
 
-    /** The client has sent END_STREAM. */
+    /** Records that the peer has sent END_STREAM. */
     public synchronized void onEndStream() {
         ended = true;
     }
 
-    /** Wants {@code count} more messages. */
+    /** Adds demand for the given number of messages. */
     public void request(int count) {
         int increment;
         synchronized (this) {
@@ -269,12 +279,15 @@ public final class MessageDeframer {
         sendWindowUpdate(increment);
     }
 
-    /** Forgets the demand a call was born with: from now on it is what the handler asks for. */
+    /** Clears the initial demand, so that only the handler's requests count from now on. */
     public synchronized void resetDemand() {
         requested = 0;
     }
 
-    /** Takes the next message if there is one and it was asked for, and gives its credit back. */
+    /**
+     * Removes and returns the next message, if one is both available and requested, and returns its
+     * flow-control credit.
+     */
     public Optional<Message> poll() {
         Message message;
         int increment;
@@ -295,12 +308,12 @@ public final class MessageDeframer {
         return Optional.of(message);
     }
 
-    /** True when the client has finished and every message has been taken. */
+    /** Returns whether the peer has ended the stream and all messages have been consumed. */
     public synchronized boolean isExhausted() {
         return ended && completeMessages.isEmpty();
     }
 
-    /** True when the client finished in the middle of a message. */
+    /** Returns whether the peer ended the stream in the middle of a message. */
     public synchronized boolean isTruncated() {
         return ended && (body != null || prefixBytes > 0);
     }
@@ -309,7 +322,7 @@ public final class MessageDeframer {
         return requested > 0 && !completeMessages.isEmpty();
     }
 
-    /** Frees everything; later data is dropped. */
+    /** Releases all buffered data and drops any that arrives later. */
     public void discard() {
         Runnable budgetAction;
         synchronized (this) {
@@ -330,7 +343,10 @@ public final class MessageDeframer {
         connectionBufferedBytes.addAndGet(bytes);
     }
 
-    /** What to announce now: nothing until a quarter of the window has gathered. */
+    /**
+     * Returns the window increment to send now, which is 0 until a quarter of the window has
+     * accumulated.
+     */
     private int takeCredit(int extraCredit) {
         pendingCredit += extraCredit;
         if (ended || pendingCredit < windowBytes / 4) {

@@ -3,12 +3,13 @@ package io.quorate.api.http.grpc;
 import java.util.ArrayDeque;
 
 /**
- * Which large request messages of a connection may be put together at the same time.
+ * Limits the total size of the large messages that one connection reassembles concurrently.
  *
- * <p>A message larger than its stream's window needs credit before it is complete. If every stream
- * got it, a client could leave thousands of messages half sent; if none did, a large message would
- * never end. So reservations are granted in order while they fit, one at least; the others wait
- * with no more than a window each, and nothing deadlocks: what has been granted can complete.
+ * <p>A message larger than its stream's window can complete only if the window is replenished
+ * before delivery. If all streams were replenished, a client could leave thousands of messages half
+ * sent; if none were, large messages would never complete. Reservations are therefore granted in
+ * FIFO order while they fit, and always at least one. Waiting streams buffer at most one window
+ * each. There is no deadlock, because a granted message can always complete.
  *
  * <p>Thread-safe.
  */
@@ -24,8 +25,10 @@ public final class ReassemblyBudget {
     }
 
     /**
-     * @return true when granted; otherwise {@link MessageDeframer#granted()} is called later,
-     *     unless {@link #cancel} comes first
+     * Requests a reservation.
+     *
+     * @return true if it was granted immediately. Otherwise {@link MessageDeframer#granted} is
+     *     called later, unless {@link #cancel} is called first
      */
     synchronized boolean reserve(MessageDeframer deframer, int bytes) {
         if (waiters.isEmpty() && fits(bytes)) {
@@ -40,7 +43,7 @@ public final class ReassemblyBudget {
         return reserved == 0 || reserved + bytes <= capacity;
     }
 
-    /** Gives back what was granted and grants to the calls that wait. */
+    /** Releases a granted reservation and grants waiting ones that now fit. */
     void release(int bytes) {
         synchronized (this) {
             reserved -= bytes;
@@ -48,7 +51,7 @@ public final class ReassemblyBudget {
         grantWaiters();
     }
 
-    /** Takes a waiting reservation back. */
+    /** Cancels a reservation that has not been granted yet. */
     void cancel(MessageDeframer deframer) {
         synchronized (this) {
             waiters.removeIf(waiter -> waiter.deframer() == deframer);

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Builds a header block of literal fields that are never added to the peer's table. Without encoder
- * state, blocks of different streams can be built by their own threads and leave in any order; the
- * few bytes more are small next to a message.
+ * Builds an HPACK header block from literal fields that are never added to the dynamic table.
+ * Because there is no encoder state, streams can build their blocks on their own threads and send
+ * them in any order. The extra bytes are small compared with a message.
  */
 public final class HeaderBlockBuilder {
     private static final int STATUS_200_INDEXED = 0x88;
@@ -20,7 +20,7 @@ public final class HeaderBlockBuilder {
     private byte[] bytes = new byte[96];
     private int length;
 
-    /** Starts a response or a trailers-only answer. */
+    /** Adds the {@code :status} pseudo-header, which starts a response. */
     public HeaderBlockBuilder status(int status) {
         if (status == 200) {
             put(STATUS_200_INDEXED);
@@ -31,7 +31,7 @@ public final class HeaderBlockBuilder {
         return this;
     }
 
-    /** Starts a POST request. */
+    /** Adds the pseudo-headers that start a POST request. */
     public HeaderBlockBuilder post(boolean tls, String authority, String path) {
         put(POST_INDEXED);
         put(tls ? SCHEME_HTTPS_INDEXED : SCHEME_HTTP_INDEXED);
@@ -42,7 +42,7 @@ public final class HeaderBlockBuilder {
         return this;
     }
 
-    /** Adds a field; characters outside of ISO 8859-1 become '?'. */
+    /** Adds a field. Characters outside ISO 8859-1 are replaced with {@code ?}. */
     public HeaderBlockBuilder add(String name, String value) {
         put(0);
         putString(name);
@@ -50,7 +50,7 @@ public final class HeaderBlockBuilder {
         return this;
     }
 
-    /** Adds an already built block. */
+    /** Appends an encoded block. */
     public HeaderBlockBuilder add(byte[] block) {
         ensureCapacity(block.length);
         System.arraycopy(block, 0, bytes, length, block.length);

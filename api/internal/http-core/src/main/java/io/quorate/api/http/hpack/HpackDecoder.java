@@ -3,16 +3,18 @@ package io.quorate.api.http.hpack;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 
 /**
- * Decodes header blocks (RFC 7541) with a limit on the decoded list.
+ * Decodes HPACK header blocks (RFC 7541), with a limit on the decoded size.
  *
- * <p>A block of 16 KiB can name a table entry of 4 KiB sixteen thousand times (an "HPACK bomb").
- * Past the limit fields are still decoded, because the table must stay in step with the peer's, but
- * no longer kept; the list comes back marked {@link ReceivedHeaders#tooLarge()}.
+ * <p>A 16 KiB block can refer to a 4 KiB table entry sixteen thousand times (an "HPACK bomb").
+ * Fields beyond the limit are still decoded, to keep the table in sync with the peer's, but are
+ * discarded, and the result is marked {@link ReceivedHeaders#tooLarge()}.
  *
- * <p>Not thread-safe: one reader thread.
+ * <p>Confined to the reader thread.
  */
 public final class HpackDecoder {
     private static final int FIELD_OVERHEAD = 32;
@@ -21,13 +23,16 @@ public final class HpackDecoder {
     private final int maxListBytes;
     private byte[] scratch = new byte[256];
 
-    private byte[] block;
+    private byte @Nullable [] block;
     private int position;
     private int end;
 
     /**
-     * @param tableBytes dynamic table limit, as announced in SETTINGS_HEADER_TABLE_SIZE
-     * @param maxListBytes limit of a decoded list: names, values and 32 for each field
+     * Creates a decoder.
+     *
+     * @param tableBytes the advertised SETTINGS_HEADER_TABLE_SIZE
+     * @param maxListBytes the maximum size of a decoded list: names and values, plus 32 bytes per
+     *     field
      */
     public HpackDecoder(int tableBytes, int maxListBytes) {
         this.table = new HpackHeaderTable(tableBytes);
@@ -35,10 +40,10 @@ public final class HpackDecoder {
     }
 
     /**
-     * Decodes one whole header block.
+     * Decodes a complete header block.
      *
-     * @throws Http2ConnectionException COMPRESSION_ERROR; the connection cannot go on, the tables
-     *     differ
+     * @throws Http2ConnectionException COMPRESSION_ERROR if the block is malformed. This is fatal
+     *     to the connection, because the tables are out of sync
      */
     public ReceivedHeaders decode(byte[] bytes, int offset, int length)
             throws Http2ConnectionException {
@@ -64,7 +69,7 @@ public final class HpackDecoder {
         return headers;
     }
 
-    /** Decodes a field and returns its size in the list. */
+    /** Decodes one field and returns its contribution to the list size. */
     private long decodeField(int firstByte, ReceivedHeaders headers, long listBytes)
             throws Http2ConnectionException {
         String name;
@@ -110,12 +115,12 @@ public final class HpackDecoder {
 
     private String readString() throws Http2ConnectionException {
         if (position >= end) {
-            throw malformed("cut short");
+            throw malformed("truncated");
         }
         boolean huffman = (block[position] & 0x80) != 0;
         long length = readInteger(7);
         if (length > end - position) {
-            throw malformed("cut short");
+            throw malformed("truncated");
         }
         int start = position;
         position += (int) length;
@@ -136,7 +141,7 @@ public final class HpackDecoder {
 
     private int readByte() throws Http2ConnectionException {
         if (position >= end) {
-            throw malformed("cut short");
+            throw malformed("truncated");
         }
         return block[position++] & 255;
     }

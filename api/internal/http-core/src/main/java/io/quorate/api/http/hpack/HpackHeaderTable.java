@@ -4,15 +4,14 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 
 /**
- * HPACK's table of known header fields: the 61 static ones (RFC 7541 Appendix A) followed by those
- * the peer added, newest first. Never larger than the size given: the oldest go first.
- *
- * <p>Not thread-safe: one reader thread.
+ * The HPACK indexing table: the 61 static entries (RFC 7541, appendix A), followed by the dynamic
+ * entries, newest first. The oldest entries are evicted to stay within the size limit. Confined to
+ * the reader thread.
  */
 final class HpackHeaderTable {
     private static final int ENTRY_OVERHEAD = 32;
 
-    /** Name, value, name, value ... of indexes 1 to 61. */
+    /** Alternating names and values for the indexes 1 to 61. */
     private static final String[] STATIC_TABLE = {
         ":authority",
         "",
@@ -144,15 +143,17 @@ final class HpackHeaderTable {
     private int maxBytes;
     private int sizeBytes;
 
-    /** A ring of name, value pairs; {@link #newest} is the slot of the youngest. */
+    /** A ring buffer of name-value pairs. {@link #newest} is the slot of the most recent entry. */
     private String[] ring = new String[32];
 
     private int newest;
     private int entries;
 
     /**
-     * @param maxBytes the SETTINGS_HEADER_TABLE_SIZE we announced, in HPACK's count (name + value +
-     *     32)
+     * Creates an empty table.
+     *
+     * @param maxBytes the advertised SETTINGS_HEADER_TABLE_SIZE; each entry counts as its name and
+     *     value plus 32 bytes
      */
     HpackHeaderTable(int maxBytes) {
         this.maxBytesAllowed = maxBytes;
@@ -180,7 +181,7 @@ final class HpackHeaderTable {
         return ring[2 * slot + part];
     }
 
-    /** Adds a field; one larger than the table empties it (RFC 7541 §4.4). */
+    /** Adds an entry. An entry larger than the table empties it (RFC 7541 §4.4). */
     void add(String name, String value) {
         int size = name.length() + value.length() + ENTRY_OVERHEAD;
         evictTo(maxBytes - size);
@@ -200,12 +201,12 @@ final class HpackHeaderTable {
         sizeBytes += size;
     }
 
-    /** The peer's encoder uses a smaller or larger table from here on (RFC 7541 §6.3). */
+    /** Applies a dynamic table size update (RFC 7541 §6.3). */
     void resize(long newMax) throws Http2ConnectionException {
         if (newMax > maxBytesAllowed) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.COMPRESSION_ERROR,
-                    "header table of " + newMax + " bytes, at most " + maxBytesAllowed);
+                    "header table size " + newMax + " exceeds the limit of " + maxBytesAllowed);
         }
         maxBytes = (int) newMax;
         evictTo(maxBytes);

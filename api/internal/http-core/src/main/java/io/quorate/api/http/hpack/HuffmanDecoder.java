@@ -4,17 +4,17 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 
 /**
- * Decodes the Huffman code of HPACK (RFC 7541 §5.2, Appendix B).
+ * Decodes HPACK's Huffman code (RFC 7541 §5.2 and appendix B).
  *
- * <p>The code is canonical: codes of one length are consecutive numbers in the order of their
- * symbols, and go on from those of the next shorter length. So the lengths alone define it, and a
- * symbol is found by comparing the next bits with the first code of each length.
+ * <p>The code is canonical: codes of equal length are consecutive integers in symbol order, and
+ * continue from the codes of the next shorter length. The lengths alone therefore define the code,
+ * and a symbol is found by comparing the next bits with the first code of each length.
  */
 final class HuffmanDecoder {
     private static final int EOS = 256;
     private static final int MAX_CODE_BITS = 30;
 
-    /** Bits of the code of each symbol 0 to 255; the 257th is EOS. */
+    /** The code length in bits of the symbols 0 to 255, followed by that of EOS. */
     private static final byte[] CODE_LENGTHS = {
         13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
         28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 28,
@@ -35,13 +35,13 @@ final class HuffmanDecoder {
         30
     };
 
-    /** Symbols in the order of their codes. */
+    /** The symbols, ordered by code. */
     private static final short[] SYMBOLS = new short[CODE_LENGTHS.length];
 
-    /** Where the codes of a length start in {@link #SYMBOLS}. */
+    /** For each code length, the index of its first symbol in {@link #SYMBOLS}. */
     private static final int[] FIRST_SYMBOL = new int[MAX_CODE_BITS + 1];
 
-    /** One more than the last code of a length, left-aligned in 32 bits (as a long). */
+    /** For each code length, its last code plus one, left-aligned in 32 bits. */
     private static final long[] LIMIT = new long[MAX_CODE_BITS + 1];
 
     private static final int[] FIRST_CODE = new int[MAX_CODE_BITS + 1];
@@ -66,12 +66,12 @@ final class HuffmanDecoder {
     private HuffmanDecoder() {}
 
     /**
-     * Decodes {@code length} bytes into {@code target}, which must have room for {@code 8 * length
-     * / 5}.
+     * Decodes {@code length} bytes into the target array, which must hold at least {@code 8 *
+     * length / 5} bytes.
      *
-     * @return the number of bytes decoded
-     * @throws Http2ConnectionException COMPRESSION_ERROR for an EOS symbol or padding that is not
-     *     the start of EOS or is longer than 7 bits (RFC 7541 §5.2)
+     * @return the number of decoded bytes
+     * @throws Http2ConnectionException COMPRESSION_ERROR if the input contains EOS, or if its
+     *     padding is longer than 7 bits or is not a prefix of EOS (RFC 7541 §5.2)
      */
     static int decode(byte[] source, int offset, int length, byte[] target)
             throws Http2ConnectionException {

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A decoded header list, of a request, a response or trailers: pseudo headers apart, the rest in
- * order. Born empty, filled by {@link HpackDecoder}, then read only, except that the reader thread
- * counts the content against {@code content-length}.
+ * A decoded header list of a request, a response or trailers. Pseudo-headers are stored separately,
+ * and the other fields in order. {@link HpackDecoder} populates it. Afterwards it is read-only,
+ * except that the reader thread counts received content against {@code content-length}.
  */
 public final class ReceivedHeaders {
     private static final int MAX_LENGTH_DIGITS = 18;
@@ -26,10 +26,15 @@ public final class ReceivedHeaders {
     private boolean pseudoSeen;
     private int listBytes;
 
-    /** Bytes that {@code content-length} announces and that have not arrived; -1 without it. */
+    /**
+     * The bytes declared by {@code content-length} that have not arrived yet; -1 without that
+     * header.
+     */
     private long remainingContentBytes = -1;
 
-    /** Takes one field, and notes when it breaks RFC 9113 §8.2 or §8.3. */
+    /**
+     * Adds a field, and marks the list as malformed if the field violates RFC 9113 §8.2 or §8.3.
+     */
     void add(String name, String value) {
         if (name.isEmpty()) {
             malformed = true;
@@ -70,7 +75,7 @@ public final class ReceivedHeaders {
         return true;
     }
 
-    /** The decoded size as SETTINGS_MAX_HEADER_LIST_SIZE counts it. */
+    /** Returns the decoded size, as defined for SETTINGS_MAX_HEADER_LIST_SIZE. */
     public int listBytes() {
         return listBytes;
     }
@@ -136,7 +141,7 @@ public final class ReceivedHeaders {
         };
     }
 
-    /** The list went over the limit; what is here is only its beginning. */
+    /** Records that the list exceeded the size limit and is incomplete. */
     void markTooLarge() {
         tooLarge = true;
     }
@@ -145,7 +150,10 @@ public final class ReceivedHeaders {
         return tooLarge;
     }
 
-    /** True when the request must be answered by a stream error PROTOCOL_ERROR. */
+    /**
+     * Returns whether these are invalid request headers, which require a stream error of type
+     * PROTOCOL_ERROR.
+     */
     public boolean isMalformedRequest() {
         return malformed
                 || method.isEmpty()
@@ -154,17 +162,19 @@ public final class ReceivedHeaders {
                 || !status.isEmpty();
     }
 
-    /** True when these fields are not valid as the trailers of a request (RFC 9113 §8.1). */
+    /** Returns whether these fields are invalid as request trailers (RFC 9113 §8.1). */
     public boolean isMalformedTrailers() {
         return malformed || pseudoSeen;
     }
 
-    /** True when this is neither the head of a response nor trailers. */
+    /**
+     * Returns whether these fields are valid neither as response headers nor as response trailers.
+     */
     public boolean isMalformedResponse() {
         return malformed || !method.isEmpty() || !path.isEmpty() || !scheme.isEmpty();
     }
 
-    /** The {@code :status} of a response; empty in trailers. */
+    /** Returns the {@code :status} of a response; empty for trailers. */
     public String status() {
         return status;
     }
@@ -193,7 +203,7 @@ public final class ReceivedHeaders {
         return fields.get(2 * i + 1);
     }
 
-    /** The first value of a header, or the empty string. */
+    /** Returns the first value of a header, or an empty string if it is absent. */
     public String first(String name) {
         for (int i = 0; i < fields.size(); i += 2) {
             if (fields.get(i).equals(name)) {
@@ -203,7 +213,10 @@ public final class ReceivedHeaders {
         return "";
     }
 
-    /** The head of a plain HTTP request, whose host may stand in a pseudo header. */
+    /**
+     * Converts the list to a request head, deriving {@code host} from {@code :authority} if
+     * necessary.
+     */
     public HttpRequest toHttpRequest(Attributes attributes) {
         List<String> withHost = fields;
         if (!authority.isEmpty() && first("host").isEmpty()) {

@@ -3,24 +3,24 @@ package io.quorate.api.http.http2;
 import java.io.IOException;
 
 /**
- * Where a connection's bytes go: a socket, or an array in a test.
+ * The destination of a connection's output: a socket, or a buffer in tests.
  *
- * <p>{@link #write} is called by one thread at a time, in order, with no lock held; it may block,
- * and then holds up only what this connection has to say. Threads in {@code write} are never
- * interrupted by this module.
+ * <p>{@link #write} is called by one thread at a time, in order, with no lock held. It may block,
+ * which delays only the output of this connection. This module never interrupts a thread in {@code
+ * write}.
  */
 public interface ByteSink {
     /**
-     * Writes all the bytes; the array is the caller's again when this returns.
+     * Writes all the given bytes. The caller may reuse the array once this method returns.
      *
-     * @throws IOException when the peer is gone; the connection then ends and all its calls are
-     *     cancelled
+     * @throws IOException if the peer has disconnected; the connection is then closed and all its
+     *     calls are cancelled
      */
     void write(byte[] bytes, int offset, int length) throws IOException;
 
     /**
-     * Nothing more is to be read or written: end the reader's wait. Called once or more, from any
-     * thread, never while holding a lock.
+     * Closes the connection and unblocks its reader. May be called more than once and from any
+     * thread, but never with a lock held.
      */
     void close();
 }

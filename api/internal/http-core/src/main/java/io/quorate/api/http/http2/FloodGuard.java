@@ -5,8 +5,8 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 
 /**
- * Counts events that cost us work and the peer nothing, and says when there are too many in an
- * interval. Not thread-safe: the reader thread.
+ * Limits the rate of events that are cheap for the peer but costly for this endpoint, using a fixed
+ * window. Confined to the reader thread.
  */
 public final class FloodGuard {
     private final String eventName;
@@ -25,13 +25,15 @@ public final class FloodGuard {
     }
 
     /**
-     * @throws Http2ConnectionException ENHANCE_YOUR_CALM above the limit
+     * Records one event.
+     *
+     * @throws Http2ConnectionException ENHANCE_YOUR_CALM if the limit is exceeded
      */
     public void recordEvent() throws Http2ConnectionException {
         recordEvents(1);
     }
 
-    /** Counts one event that costs as much as {@code weight} ordinary ones. */
+    /** Records an event that costs as much as {@code weight} ordinary ones. */
     public void recordEvents(int weight) throws Http2ConnectionException {
         long now = ticker.nanoTime();
         if (now - intervalStart >= intervalNanos) {

@@ -1,9 +1,10 @@
 package io.quorate.api.http.http2;
 
-import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -15,29 +16,32 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * The sending half of a connection: flow-control windows, the queues of its streams, and one write
- * buffer.
+ * The outbound half of an HTTP/2 connection: the flow-control windows, the queues of its streams,
+ * and one write buffer.
  *
- * <p>Laws:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>Both windows are reserved under the one lock at the moment a DATA frame is put into the
- *       write buffer, so concurrent answers never overshoot.
- *   <li>The socket is written by one thread at a time, without the lock. A thread that adds bytes
- *       while none writes becomes the writer for a few rounds; what others add meanwhile leaves
- *       with the next round, so concurrent answers share writes.
- *   <li>Streams with something to send take turns, a frame each. A stream whose window is shut
- *       waits by itself and holds up nobody.
- *   <li>The write buffer takes no DATA above {@link #MAX_BUFFER_BYTES}; the rest stays with its
- *       stream, where {@link #send} blocks above the stream's limit.
- *   <li>Control frames never wait. When a peer makes us produce more than {@link
- *       #MAX_CONTROL_BYTES} of them without reading any, that is a flood.
+ *   <li>The stream window and the connection window are both debited under the lock when a DATA
+ *       frame enters the write buffer, so concurrent responses never exceed them.
+ *   <li>One thread at a time writes to the socket, without holding the lock. A thread that flushes
+ *       while no write is in progress becomes the writer for a few rounds. Data that other threads
+ *       add in the meantime goes out in the next round, which coalesces concurrent responses.
+ *   <li>Streams with pending data are served round-robin, one frame each. A stream with an
+ *       exhausted window does not block other streams.
+ *   <li>No DATA is added once the write buffer holds {@link #MAX_BUFFER_BYTES}. The rest stays
+ *       queued in its stream, and {@link #send} blocks while that queue exceeds its limit.
+ *   <li>Control frames are never delayed. A peer that provokes more than {@link #MAX_CONTROL_BYTES}
+ *       of them without reading is treated as a flood.
  * </ul>
  *
- * Thread-safe. Lock order: this lock, then a call's.
+ * <p>Thread-safe. Lock order: this lock, then the monitor of a call.
  */
 public final class Http2Writer {
-    /** A stream is ready while less than this waits in it; the number grpc-java uses. */
+    /**
+     * A stream is ready while fewer bytes than this are queued in it. grpc-java uses the same
+     * threshold.
+     */
     public static final int READY_THRESHOLD_BYTES = 32 << 10;
 
     static final int MAX_BUFFER_BYTES = 128 << 10;
@@ -49,7 +53,8 @@ public final class Http2Writer {
     private static final byte TABLE_SIZE_ZERO = 0x20;
 
     /**
-     * Writes a caller's thread does for others before it hands the writing to a thread of its own.
+     * The number of writes that a calling thread performs before it hands writing over to the
+     * executor.
      */
     private static final int MAX_INLINE_WRITES = 4;
 
@@ -77,13 +82,16 @@ public final class Http2Writer {
     private int maxFrameBytes = Http2Frames.DEFAULT_MAX_FRAME_BYTES;
     private final ArrayDeque<OutboundStream> ready = new ArrayDeque<>();
 
-    /** Ready but for the connection's window; served first, in order, when the window opens. */
+    /**
+     * Streams that wait only for the connection window. They are served first, in order, when it
+     * opens.
+     */
     private final ArrayDeque<OutboundStream> blockedOnConnectionWindow = new ArrayDeque<>();
 
-    /** Client side: streams the server's SETTINGS_MAX_CONCURRENT_STREAMS keeps waiting. */
+    /** Client streams that wait because of the server's SETTINGS_MAX_CONCURRENT_STREAMS. */
     private final ArrayDeque<OutboundStream> pendingStreams = new ArrayDeque<>();
 
-    private long maxStreams = GrpcServerSettings.UNLIMITED_STREAMS;
+    private long maxStreams = Long.MAX_VALUE;
     private int openStreams;
     private int nextStreamId = 1;
     private boolean newStreamsDisabled;
@@ -94,11 +102,13 @@ public final class Http2Writer {
     private volatile boolean headerTableReduced;
 
     /**
-     * @param maxStreamQueueBytes bytes waiting in one stream above which senders block
-     * @param overloadThresholdBytes bytes waiting in all streams above which {@link #overloaded} is
-     *     true
-     * @param onFailure called once, without the lock, when the sink throws
-     * @param onOverloadCleared called under the lock when {@code overloaded} ends; short
+     * Creates a writer.
+     *
+     * @param maxStreamQueueBytes the number of bytes queued in one stream above which senders block
+     * @param overloadThresholdBytes the number of bytes queued in all streams above which {@link
+     *     #overloaded()} returns true
+     * @param onFailure called once, without the lock, if the sink throws
+     * @param onOverloadCleared called under the lock when the overload ends; must return quickly
      */
     public Http2Writer(
             ByteSink sink,
@@ -117,7 +127,7 @@ public final class Http2Writer {
         this.onOverloadCleared = onOverloadCleared;
     }
 
-    /** A new stream with the peer's initial window. */
+    /** Creates a server stream with the peer's initial window. */
     public OutboundStream newServerStream(int id, OutboundStream.Listener listener) {
         lock.lock();
         try {
@@ -127,19 +137,19 @@ public final class Http2Writer {
         }
     }
 
-    // ---- a client's streams: opened, half-closed, reset, released
+    // ---- Client stream lifecycle
 
-    /** A client's stream, without an id until {@link #start}. */
+    /** Creates a client stream, which has no ID until {@link #start} opens it. */
     public OutboundStream newClientStream(OutboundStream.Listener listener) {
         return new OutboundStream(0, 0, listener);
     }
 
     /**
-     * Opens a client's stream: its header block is put into the buffer now, or when the server
-     * allows one more. Ids must rise on the wire (RFC 9113 §5.1.1), so they are given here, under
-     * the lock. The caller flushes.
+     * Opens a client stream. Its header block is buffered now, or as soon as the server's stream
+     * limit allows. IDs are assigned here, under the lock, because they must increase on the wire
+     * (RFC 9113 §5.1.1). The caller must flush.
      *
-     * @return false when the connection opens no more streams; the request has not left
+     * @return false if the connection opens no more streams, in which case nothing was sent
      */
     public boolean start(OutboundStream stream, byte[] headers) {
         lock.lock();
@@ -172,7 +182,7 @@ public final class Http2Writer {
         fillBuffer();
     }
 
-    /** The stream ends after the messages queued so far. The caller flushes. */
+    /** Sends END_STREAM after the messages queued so far. The caller must flush. */
     public void endAfterMessages(OutboundStream stream) {
         lock.lock();
         try {
@@ -187,9 +197,9 @@ public final class Http2Writer {
     }
 
     /**
-     * A client's stream is over: lets another take its place. The caller flushes.
+     * Releases a closed client stream, so that a pending one can open. The caller must flush.
      *
-     * @param reset whether the server must be told, because one of the two sides is still open
+     * @param reset whether to send RST_STREAM because one side of the stream is still open
      */
     public void release(OutboundStream stream, boolean reset, Http2ErrorCode code) {
         lock.lock();
@@ -211,7 +221,7 @@ public final class Http2Writer {
         }
     }
 
-    /** The server allows this many open streams. */
+    /** Applies the server's SETTINGS_MAX_CONCURRENT_STREAMS. */
     public void setMaxConcurrentStreams(long streams) {
         lock.lock();
         try {
@@ -221,7 +231,7 @@ public final class Http2Writer {
         }
     }
 
-    /** The server goes away: {@link #start} fails from now on. Waiting streams stay unopened. */
+    /** Makes {@link #start} fail from now on, after a GOAWAY. Pending streams are never opened. */
     public void disableNewStreams() {
         lock.lock();
         try {
@@ -240,13 +250,13 @@ public final class Http2Writer {
         }
     }
 
-    // ---- sending
+    // ---- Sending
 
     /**
-     * Queues a header block, a message and trailers, each of which may be null, and writes what the
-     * windows allow. Blocks while the stream already holds more than its limit.
+     * Queues a header block, a message and trailers, each of which may be null, and writes as much
+     * as flow control allows. Blocks while the stream's queue exceeds its limit.
      *
-     * @return false when the stream has ended and nothing was queued
+     * @return false if the stream has ended and nothing was queued
      */
     public boolean send(OutboundStream stream, byte[] headers, byte[] message, byte[] trailers) {
         boolean queued = offer(stream, headers, message, trailers);
@@ -254,7 +264,7 @@ public final class Http2Writer {
         return queued;
     }
 
-    /** Queues the head of an answer and all of its body; the stream ends with it. */
+    /** Queues the headers and the entire body of a response, followed by END_STREAM. */
     public boolean offerLast(OutboundStream stream, byte[] headers, byte[] body) {
         lock.lock();
         try {
@@ -265,8 +275,12 @@ public final class Http2Writer {
         }
     }
 
-    /** As {@link #send} without writing: the caller flushes. */
-    public boolean offer(OutboundStream stream, byte[] headers, byte[] message, byte[] trailers) {
+    /** Like {@link #send}, but the caller must flush. */
+    public boolean offer(
+            OutboundStream stream,
+            byte @Nullable [] headers,
+            byte @Nullable [] message,
+            byte @Nullable [] trailers) {
         lock.lock();
         try {
             if (message != null && !awaitCapacity(stream)) {
@@ -298,12 +312,14 @@ public final class Http2Writer {
     }
 
     /**
-     * Ends the stream with trailers instead of what still waits; when a message has been sent in
-     * part, with RST_STREAM, because trailers after half a message would hide the reason.
+     * Discards the stream's queued output and ends it with trailers. If a message has been partly
+     * sent, resets the stream instead, because the truncated message would mask the status.
      *
-     * @param trailersOnly for a stream that has not been answered, includes the response headers
-     * @param trailers for one that has
-     * @return true when the stream was reset, so that {@code finished} will not be called
+     * @param trailersOnly the block to send if the response headers have not been sent; it includes
+     *     them
+     * @param trailers the block to send otherwise
+     * @return true if the stream was reset, in which case {@link
+     *     OutboundStream.Listener#onFinished} is not called
      */
     public boolean replaceWithTrailers(
             OutboundStream stream, byte[] trailersOnly, byte[] trailers) {
@@ -316,7 +332,7 @@ public final class Http2Writer {
             if (stream.ended || stream.trailers != null && stream.pendingBytes == 0) {
                 return false;
             }
-            // Trailers do not wait for the connection's window.
+            // Trailers are not subject to flow control.
             if (stream.queued && blockedOnConnectionWindow.remove(stream)) stream.queued = false;
             subtractPending(stream.pendingBytes);
             stream.pendingBytes = 0;
@@ -343,7 +359,12 @@ public final class Http2Writer {
         return !stream.ended && !closed;
     }
 
-    /** Queues a control frame ahead of all DATA not yet in the buffer. The caller flushes. */
+    /**
+     * Queues a control frame ahead of all DATA that is not yet in the write buffer. The caller must
+     * flush.
+     *
+     * @throws Http2ConnectionException ENHANCE_YOUR_CALM if too many control frames are unsent
+     */
     public void queueControlFrame(byte[] frame) throws Http2ConnectionException {
         lock.lock();
         try {
@@ -361,7 +382,7 @@ public final class Http2Writer {
         }
     }
 
-    /** Queues a GOAWAY or another frame that no flood may stop. */
+    /** Queues a control frame, such as GOAWAY, that is exempt from the flood limit. */
     public void queueUnlimitedControlFrame(byte[] frame) {
         lock.lock();
         try {
@@ -373,7 +394,10 @@ public final class Http2Writer {
         }
     }
 
-    /** Drops what the stream still has to send and sends RST_STREAM, if it has not ended. */
+    /**
+     * Discards the stream's queued output and sends RST_STREAM. Returns false if the stream had
+     * already ended.
+     */
     public boolean abort(OutboundStream stream, Http2ErrorCode code) {
         lock.lock();
         try {
@@ -390,7 +414,7 @@ public final class Http2Writer {
         }
     }
 
-    /** The peer reset the stream: drops what it still has to send. */
+    /** Discards the queued output of a stream that the peer has reset. */
     public void discard(OutboundStream stream) {
         lock.lock();
         try {
@@ -409,7 +433,8 @@ public final class Http2Writer {
             pendingStreams.remove(stream);
         }
         if (stream.queued) {
-            // A peer that opens, resets and never opens the window must not fill the queues.
+            // Otherwise a peer could fill the queues by opening and resetting streams while keeping
+            // the window closed.
             ready.remove(stream);
             blockedOnConnectionWindow.remove(stream);
             stream.queued = false;
@@ -423,7 +448,7 @@ public final class Http2Writer {
         return true;
     }
 
-    /** The client has sent END_STREAM: no RST_STREAM is needed after the trailers. */
+    /** Records that the client has sent END_STREAM, so that no RST_STREAM follows the trailers. */
     public void markRemoteClosed(OutboundStream stream) {
         lock.lock();
         try {
@@ -442,7 +467,10 @@ public final class Http2Writer {
         }
     }
 
-    /** True while less than 32 KiB waits in the stream; a false is followed by one writable(). */
+    /**
+     * Returns whether less than 32 KiB is queued in the stream. A result of false is followed by
+     * one call to {@link OutboundStream.Listener#onWritable}.
+     */
     public boolean isReady(OutboundStream stream) {
         lock.lock();
         try {
@@ -457,7 +485,7 @@ public final class Http2Writer {
         }
     }
 
-    /** True while more answers wait than the connection's limit. */
+    /** Returns whether the output queued in all streams exceeds the connection's limit. */
     public boolean isOverloaded() {
         lock.lock();
         try {
@@ -477,8 +505,8 @@ public final class Http2Writer {
     }
 
     /**
-     * True when a HEADERS or DATA frame went out since the last call; see {@code
-     * KeepAliveEnforcer}.
+     * Returns whether a HEADERS or DATA frame has been sent since the previous call. Used to
+     * enforce gRPC's ping policy.
      */
     public boolean takeStreamFramesSent() {
         lock.lock();
@@ -497,7 +525,7 @@ public final class Http2Writer {
             connectionWindow += increment;
             if (connectionWindow > Integer.MAX_VALUE) {
                 throw new Http2ConnectionException(
-                        Http2ErrorCode.FLOW_CONTROL_ERROR, "connection window over 2^31-1");
+                        Http2ErrorCode.FLOW_CONTROL_ERROR, "connection window exceeds 2^31-1");
             }
             fillBuffer();
         } finally {
@@ -506,7 +534,9 @@ public final class Http2Writer {
     }
 
     /**
-     * @return false when the window went over 2^31-1, which is an error of the stream
+     * Applies a WINDOW_UPDATE to a stream.
+     *
+     * @return false if the window exceeds 2^31-1, which is a stream error
      */
     public boolean streamWindowUpdate(OutboundStream stream, int increment) {
         lock.lock();
@@ -524,9 +554,11 @@ public final class Http2Writer {
     }
 
     /**
-     * The peer's SETTINGS_INITIAL_WINDOW_SIZE changes the windows of open streams too.
+     * Applies the peer's SETTINGS_INITIAL_WINDOW_SIZE, which also adjusts the windows of open
+     * streams.
      *
-     * @param streams called under the lock, so that a stream opened concurrently is not missed
+     * @param streams supplies the open streams; called under the lock, so that a stream opened
+     *     concurrently is not missed
      */
     public void setInitialWindowSize(int size, Supplier<Collection<OutboundStream>> streams)
             throws Http2ConnectionException {
@@ -538,7 +570,7 @@ public final class Http2Writer {
                 stream.window += delta;
                 if (stream.window > Integer.MAX_VALUE) {
                     throw new Http2ConnectionException(
-                            Http2ErrorCode.FLOW_CONTROL_ERROR, "stream window over 2^31-1");
+                            Http2ErrorCode.FLOW_CONTROL_ERROR, "stream window exceeds 2^31-1");
                 }
                 enqueue(stream);
             }
@@ -597,14 +629,17 @@ public final class Http2Writer {
     public void setMaxFrameSize(int size) {
         lock.lock();
         try {
-            // Larger frames would only make one stream's turn longer.
+            // Larger frames would only make scheduling between streams less fair.
             maxFrameBytes = Math.min(size, Http2Frames.DEFAULT_MAX_FRAME_BYTES);
         } finally {
             lock.unlock();
         }
     }
 
-    /** Writes what is in the buffer, unless somebody else is at it; blocks on the socket. */
+    /**
+     * Writes the buffer on the calling thread, unless another thread is already writing. May block
+     * on the socket.
+     */
     public void flush() {
         lock.lock();
         try {
@@ -619,9 +654,9 @@ public final class Http2Writer {
     }
 
     /**
-     * As {@link #flush}; when other calls have their turn too, by another thread that runs behind
-     * them, so that what they send leaves with the same write. A write to a socket costs more than
-     * all else about a short answer.
+     * Like {@link #flush}, but if other calls have active tasks, flushes on an executor thread that
+     * runs after them, so that their output shares the write. For a short response, the socket
+     * write is the dominant cost.
      */
     public void flushCoalesced() {
         if (activeTasks.get() > 1) {
@@ -631,7 +666,7 @@ public final class Http2Writer {
         }
     }
 
-    /** A call's turn begins, on a thread that will run soon: it may send. */
+    /** Records that a call's task has been submitted and may produce output soon. */
     public void taskStarted() {
         activeTasks.incrementAndGet();
     }
@@ -640,7 +675,9 @@ public final class Http2Writer {
         activeTasks.decrementAndGet();
     }
 
-    /** As {@link #flush}, by another thread: for the reader and timers, which must not block. */
+    /**
+     * Flushes on an executor thread. Used by the reader thread and timers, which must not block.
+     */
     public void flushAsync() {
         lock.lock();
         try {
@@ -654,7 +691,7 @@ public final class Http2Writer {
         executor.execute(() -> drain(Integer.MAX_VALUE));
     }
 
-    /** Closes the sink once all that is queued has left, or at once when nothing is. */
+    /** Closes the sink as soon as all queued output has been written. */
     public void closeWhenDrained() {
         lock.lock();
         try {
@@ -665,7 +702,7 @@ public final class Http2Writer {
         flushAsync();
     }
 
-    /** Ends everything now: queued bytes are dropped, waiting senders return. */
+    /** Shuts down immediately: discards queued output and unblocks waiting senders. */
     public void shutDown(Collection<OutboundStream> streams) {
         lock.lock();
         try {
@@ -722,7 +759,7 @@ public final class Http2Writer {
             sentBytes.accept(count);
             return true;
         } catch (IOException e) {
-            // Not logged: a peer that goes away is no news; its calls learn it by being cancelled.
+            // Not logged, because disconnects are routine. The connection's calls are cancelled.
             lock.lock();
             try {
                 writing = false;
@@ -751,7 +788,10 @@ public final class Http2Writer {
         }
     }
 
-    /** Moves frames from the streams into the buffer, a DATA frame for each stream in turn. */
+    /**
+     * Moves frames from the stream queues into the write buffer, round-robin, one DATA frame per
+     * stream.
+     */
     private void fillBuffer() {
         while (length < MAX_BUFFER_BYTES) {
             OutboundStream stream =
@@ -872,7 +912,7 @@ public final class Http2Writer {
         stream.listener.onFinished();
     }
 
-    /** The answer is complete: NO_ERROR asks the client to stop sending (RFC 9113 §8.1). */
+    /** Asks the client to stop sending, because the response is complete (RFC 9113 §8.1). */
     private void putResetNoError(OutboundStream stream) {
         byte[] reset = Http2Frames.resetStream(stream.id, Http2ErrorCode.NO_ERROR);
         put(reset, 0, reset.length);

@@ -2,26 +2,28 @@ package io.quorate.api.http.http2;
 
 import io.grpc.Deadline;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.concurrent.Future;
 
 /**
- * Finds peers that are gone without a word (GS-07 on the server): after a quiet interval it sends a
- * PING, and closes when not a byte has come within the timeout. One timer, set for the earliest
- * moment it could matter and set again when it fires, so that traffic costs nothing here.
+ * Detects dead peers. After an idle interval it sends a PING, and it closes the connection if no
+ * data arrives within the timeout. A single timer is set for the earliest possible expiry and
+ * rescheduled when it fires, so regular traffic adds no timer overhead. Thread-safe.
  */
 public final class KeepAliveManager {
-    /** What is kept alive. */
+    /** The monitored connection. */
     public interface Connection {
-        /** When the last byte came. */
+        /** Returns the time of the most recent read. */
         long lastReadNanos();
 
-        /** False while it does not matter whether the peer lives. */
+        /** Returns false while keepalive pings are not needed. */
         boolean shouldPing();
 
         void sendKeepAlivePing();
 
-        /** The peer did not answer. */
+        /** Called if the peer sent nothing within the timeout after a PING. */
         void onKeepAliveTimeout();
 
         Future<?> schedule(Runnable task, long nanos);
@@ -31,7 +33,7 @@ public final class KeepAliveManager {
     private final Deadline.Ticker ticker;
     private final long intervalNanos;
     private final long timeoutNanos;
-    private Future<?> timer;
+    private @Nullable Future<?> timer;
     private boolean stopped;
 
     public KeepAliveManager(

@@ -1,76 +1,84 @@
 package io.quorate.api.http.http2;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.concurrent.locks.Condition;
 
 /**
- * What one stream still has to send, in order: header block, messages, trailers. All fields are
- * guarded by the lock of the {@link Http2Writer} it belongs to.
+ * The queued output of one stream, in order: header block, messages, trailers. All fields are
+ * guarded by the lock of the owning {@link Http2Writer}.
  */
 public final class OutboundStream {
-    /** Told under the lock of the Outbound; must be short and must not call back. */
+    /**
+     * Receives stream events under the writer's lock. Methods must return quickly and must not call
+     * the writer.
+     */
     public interface Listener {
         /**
-         * The queue fell below {@link Http2Writer#READY_THRESHOLD_BYTES} after it had been above.
+         * Called when the queue drops below {@link Http2Writer#READY_THRESHOLD_BYTES} after having
+         * been above it.
          */
         void onWritable();
 
-        /** The last frame is on its way to the socket. */
+        /** Called when the stream's last frame has entered the write buffer. */
         void onFinished();
 
-        /** A client's stream has got its id; nothing of it has left yet. */
+        /** Called when a client stream is assigned its ID, before any of its frames is sent. */
         default void onOpened(int id) {}
     }
 
-    /** 0 for a client's stream that waits to be opened. */
+    /** The stream ID; 0 for a client stream that has not been opened yet. */
     public int id;
 
     final Listener listener;
 
-    /** Bytes the peer allows; below zero after it shrank its initial window (RFC 9113 §6.9.2). */
+    /**
+     * The flow-control window in bytes. May be negative after the peer reduces its initial window
+     * size (RFC 9113 §6.9.2).
+     */
     long window;
 
-    /** Not yet sent; null when sent or not yet known. */
-    byte[] headers;
+    /** The header block; null before it is known and after it is sent. */
+    byte @Nullable [] headers;
 
-    /** Not yet sent whole. */
+    /** Messages that have not been sent completely. */
     final ArrayDeque<byte[]> messages = new ArrayDeque<>(2);
 
-    /** Bytes of the first message already sent. */
+    /** The number of bytes of the first message that have been sent. */
     int offset;
 
-    /** Bytes of messages not yet sent. */
+    /** The number of message bytes that have not been sent. */
     int pendingBytes;
 
-    /** Not yet sent; ends the stream. */
-    byte[] trailers;
+    /** The unsent trailers, which end the stream; null if there are none. */
+    byte @Nullable [] trailers;
 
-    /** Whether it is a server's. */
     final boolean serverSide;
 
-    /** It ends with its last message, without trailers. */
+    /** Whether END_STREAM is set on the last message instead of on trailers. */
     boolean endAfterMessages;
 
-    /** A client's stream no longer counts against the server's limit of open ones. */
+    /** Whether this client stream no longer counts against the server's stream limit. */
     boolean released;
 
-    /** In the ready or the starved queue. */
+    /** Whether the stream is in one of the writer's scheduling queues. */
     boolean queued;
 
-    /** Response headers have been handed over, so the client has had an answer. */
+    /** Whether response headers have been queued. */
     boolean responded;
 
-    /** Nothing more goes out: finished or aborted. */
+    /** Whether the stream has finished or was aborted, so that nothing more is sent. */
     boolean ended;
 
-    /** The client has sent END_STREAM, or need not be told to stop. */
+    /** Whether the client has sent END_STREAM, or otherwise needs no RST_STREAM to stop sending. */
     public boolean remoteClosed;
 
-    /** Someone asked whether it is ready while it was not. */
+    /** Set when a readiness check returns false. */
     boolean notifyWhenWritable;
 
-    /** Senders that wait for room; made when the first one waits. */
-    Condition capacityAvailable;
+    /** Signals senders that wait for queue capacity. Created on first use. */
+    @Nullable Condition capacityAvailable;
 
     OutboundStream(int id, long window, Listener listener) {
         this.id = id;

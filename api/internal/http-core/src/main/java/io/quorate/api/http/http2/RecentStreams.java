@@ -10,7 +10,7 @@ package io.quorate.api.http.http2;
 public final class RecentStreams {
     private static final int SLOTS = 256;
 
-    /** The client's side of a stream. */
+    /** The state of the client's half of a stream. */
     public enum State {
         /** The client may still send, or the stream is too old or too new to tell. */
         MAY_SEND,

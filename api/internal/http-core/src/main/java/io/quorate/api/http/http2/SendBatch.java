@@ -1,26 +1,28 @@
 package io.quorate.api.http.http2;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * Messages that leave together: what a handler sends on streaming calls of one connection within
- * {@link #run} is written when that ends, in as few writes as it fits, instead of a write for each
- * message; and behind the calls of the connection that have their turn at that moment, with what
- * they send. On calls of other servers it changes nothing.
+ * Coalesces writes. Messages that a handler sends on streaming calls of one connection inside
+ * {@link #run} are flushed together when it returns, instead of one write per message. The flush
+ * also includes the output of other calls that are active on the connection at that time. A batch
+ * has no effect on calls of other gRPC server implementations.
  *
- * <p>Bound to the thread that runs it and visible in a scope only, because {@code
- * io.grpc.ServerCall} knows no flush and interceptors may stand between a handler and its call.
+ * <p>The batch is bound to the current thread as a scoped value, because {@code io.grpc.ServerCall}
+ * has no flush method and interceptors may wrap the call.
  */
 public final class SendBatch {
     private static final ScopedValue<SendBatch> CURRENT = ScopedValue.newInstance();
 
-    /** Where something waits to be flushed; null for nowhere. */
-    private Http2Writer pendingWriter;
+    /** The HTTP/2 writer with unflushed output; null if there is none. */
+    private @Nullable Http2Writer pendingWriter;
 
-    /** As above, of an answer that is no gRPC. */
-    private Runnable pendingFlush;
+    /** The deferred flush of an HTTP/1 response; null if there is none. */
+    private @Nullable Runnable pendingFlush;
 
     private SendBatch() {}
 
-    /** Runs the handler's sends and then writes them. Within another batch, joins that one. */
+    /** Runs an action and then flushes what it sent. A nested call joins the enclosing batch. */
     public static void run(Runnable sends) {
         if (CURRENT.isBound()) {
             sends.run();
@@ -34,7 +36,10 @@ public final class SendBatch {
         }
     }
 
-    /** Sends what {@link Http2Writer#send} takes, now or with the batch that runs. */
+    /**
+     * Like {@link Http2Writer#send}, but defers the flush to the end of the current batch, if there
+     * is one.
+     */
     public static void send(
             Http2Writer writer,
             OutboundStream stream,
@@ -53,16 +58,17 @@ public final class SendBatch {
             batch.pendingWriter = writer;
             writer.offer(stream, headers, message, trailers);
         } else {
-            // It may wait for room, which comes when what was held back has been written.
+            // The send may block on the queue limit, so the deferred output must be flushed first.
             batch.flush();
             writer.send(stream, headers, message, trailers);
         }
     }
 
     /**
-     * Writes what an answer that is no gRPC holds back: at the end of the batch that runs, or now.
+     * Runs a flush action at the end of the current batch, or immediately if there is none. For
+     * responses that do not use HTTP/2.
      *
-     * @param flush the same object for one answer
+     * @param flush must be the same instance for all writes of one response
      */
     public static void flush(Runnable flush) {
         if (!CURRENT.isBound()) {

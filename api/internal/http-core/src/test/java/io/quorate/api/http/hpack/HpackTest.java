@@ -21,7 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 
-/** The HPACK decoder against the RFC's examples and against Netty's encoder. */
+/** Tests the HPACK decoder against the examples of RFC 7541 and against Netty's encoder. */
 final class HpackTest {
     private final HpackDecoder decoder = new HpackDecoder(4096, 1 << 20);
 
@@ -50,9 +50,9 @@ final class HpackTest {
         for (String hex :
                 List.of(
                         "80", // index 0
-                        "be", // beyond the tables
-                        "ffffffffffff", // integer without an end
-                        "0001", // cut short
+                        "be", // index out of range
+                        "ffffffffffff", // unterminated integer
+                        "0001", // truncated
                         "0085ffffffffff00", // EOS in a Huffman string
                         "3fe21f", // table of 4097 bytes
                         "8220")) { // size update after a field
@@ -102,7 +102,10 @@ final class HpackTest {
         return name.toString();
     }
 
-    /** Any byte may be in a value; few values come back, so that tables are used. */
+    /**
+     * Returns either arbitrary bytes or one of a few recurring values, which exercise the dynamic
+     * table.
+     */
     private static String randomValue(Random random) {
         if (random.nextBoolean()) {
             return "value " + random.nextInt(50);

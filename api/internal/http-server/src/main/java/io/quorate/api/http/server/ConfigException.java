@@ -1,8 +1,8 @@
 package io.quorate.api.http.server;
 
 /**
- * A configuration that the server refuses. The message is written for the operator: it names the
- * flag or the value, and where etcd has words for the case, it has etcd's.
+ * Thrown if the server configuration is invalid. The message is intended for the operator: it names
+ * the flag or value, and matches etcd's message where etcd has one.
  */
 public class ConfigException extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -8,6 +8,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.server.accept.ProtocolSelector;
 import io.quorate.api.http.server.http1.Http1Selector;
 import io.quorate.api.http.server.http1.ReadHeaderTimeout;
+import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.tls.TlsContexts;
 
 import java.io.IOException;
@@ -29,9 +30,9 @@ import java.util.function.Consumer;
 
 import javax.net.ssl.SSLContext;
 
-/** One bound address and what is served on it: a port, or a socket of the file system (HT-24). */
+/** A bound TCP port or Unix domain socket, and the protocols served on it. */
 public final class HttpListener implements AutoCloseable {
-    /** How long a client may take for the head of a request (HT-23). */
+    /** The maximum time that a client may take to send a request head. */
     public static final Duration READ_HEADER_TIMEOUT = Duration.ofMinutes(5);
 
     private final MemberUrl url;
@@ -45,10 +46,11 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /**
-     * Finds out, before anything is opened, whether the addresses can be bound (EX-10).
+     * Verifies that the addresses can be bound, so that startup fails before anything else is
+     * opened.
      *
-     * @param reusePort whether other processes may listen on the same ports (FL-24)
-     * @throws ConfigException in etcd's words for one that cannot
+     * @param reusePort whether to set {@code SO_REUSEPORT}
+     * @throws ConfigException with etcd's message, if an address cannot be bound
      */
     public static void checkBindable(List<MemberUrl> urls, boolean reusePort) {
         for (MemberUrl url : urls) {
@@ -71,7 +73,7 @@ public final class HttpListener implements AutoCloseable {
         }
     }
 
-    /** As etcd, this takes the place of what is left there by an earlier process. */
+    /** Replaces a socket file left by an earlier process, as etcd does. */
     private static void checkSocketFile(Path file) throws IOException {
         try (ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             Files.deleteIfExists(file);
@@ -80,7 +82,7 @@ public final class HttpListener implements AutoCloseable {
         Files.deleteIfExists(file);
     }
 
-    /** As below, with nothing but the routing for plain HTTP. */
+    /** Starts a listener on which the routing serves all plain HTTP requests. */
     public static HttpListener start(
             MemberUrl url,
             HttpRouting.Builder routing,
@@ -91,15 +93,15 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /**
-     * Binds and serves.
+     * Binds the address and starts serving.
      *
-     * @param routing plain HTTP
-     * @param handler plain HTTP that is served without asking the routing; empty where nothing but
-     *     gRPC is spoken, and a client that speaks HTTP/1 is hung up on, as by etcd
-     * @param tls for addresses that ask for it
-     * @param reusePort as in {@link #checkBindable}
-     * @param customizer further settings, such as gRPC
-     * @throws ConfigException for an address that cannot be bound
+     * @param routing Helidon's routing for plain HTTP requests
+     * @param handler handles plain HTTP requests ahead of the routing. If empty, the listener is
+     *     gRPC-only and closes HTTP/1 connections, as etcd does
+     * @param tls required if the URL's scheme uses TLS
+     * @param reusePort whether to set {@code SO_REUSEPORT}
+     * @param customizer applies further configuration, such as {@link GrpcEndpoint#install}
+     * @throws ConfigException if the address cannot be bound
      */
     public static HttpListener start(
             MemberUrl url,
@@ -112,9 +114,9 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /**
-     * As above.
+     * Starts a listener with a custom header timeout.
      *
-     * @param readHeaderTimeout how long a client may take for the head of a request
+     * @param readHeaderTimeout the maximum time that a client may take to send a request head
      */
     static HttpListener start(
             MemberUrl url,
@@ -176,28 +178,29 @@ public final class HttpListener implements AutoCloseable {
             throw e;
         }
         if (webServer.isRunning()) return webServer;
-        // Helidon only logs why: what took the address since the start is most likely still there.
+        // Helidon only logs the cause. Whatever occupied the address probably still does, so probe
+        // it again for a precise error.
         checkBindable(List.of(url), reusePort);
-        throw new IOException("the line before tells why; start the member again");
+        throw new IOException("see the previous log line for the cause, then restart the member");
     }
 
     static WebServerConfig.Builder builder(HttpRouting.Builder routing) {
         return WebServer.builder()
-                // The process decides when the listeners close, not the JVM's end.
+                // The server controls when listeners close, not a JVM shutdown hook.
                 .shutdownHook(false)
                 .featuresDiscoverServices(false)
-                // Helidon leaves Nagle's algorithm on: an answer then waits up to 40 ms for the
-                // acknowledgement of the one before it, whenever two go out close to each other.
+                // Helidon leaves Nagle's algorithm enabled. When two responses are sent in quick
+                // succession, the second then waits up to 40 ms for a delayed ACK.
                 .connectionOptions(options -> options.tcpNoDelay(true))
                 .routing(routing);
     }
 
-    /** Makes a web server that is never started, for the sake of its classes. */
+    /** Loads Helidon's classes by building a web server that is never started. */
     public static void preloadClasses() {
         builder(HttpRouting.builder()).build();
     }
 
-    /** The address in use, with the port that the system chose where none was given. */
+    /** Returns the bound URL. If port 0 was requested, it has the assigned port. */
     public MemberUrl boundUrl() {
         if (url.isUnixSocket() || url.port() != 0) return url;
         return MemberUrl.of(url.scheme(), url.host(), webServer.port());
@@ -233,7 +236,7 @@ public final class HttpListener implements AutoCloseable {
         if (reason.startsWith("cannot assign requested address")) {
             return "cannot assign requested address";
         }
-        // The kernel's name for a path of more than a hundred characters.
+        // Go reports the kernel's EINVAL for a socket path of more than about a hundred characters.
         return reason.equals("unix domain path too long") ? "invalid argument" : reason;
     }
 }

@@ -25,10 +25,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * HTTP/1.1 on connections that somebody else has accepted, such as those of a peer address that
- * turn out to speak HTTP. It binds no address, so that nobody gets past what the acceptor asks for.
- *
- * <p>Any thread.
+ * Serves HTTP/1.1 on connections that were accepted elsewhere, such as HTTP connections on a peer
+ * address. It binds no address itself, so clients cannot bypass the acceptor's checks. Thread-safe.
  */
 public final class StreamHttpServer implements AutoCloseable {
     private final Limit unlimited = FixedLimit.create();
@@ -39,9 +37,7 @@ public final class StreamHttpServer implements AutoCloseable {
     private final DefaultListenerContext listenerContext;
     private final Http1ConnectionSelector http1;
 
-    /**
-     * @param routing what is served
-     */
+    /** Creates a server for the given routes. */
     public StreamHttpServer(HttpRouting.Builder routing) {
         this.router = Router.builder().addRouting(routing).build();
         this.listenerContext =
@@ -55,11 +51,11 @@ public final class StreamHttpServer implements AutoCloseable {
     }
 
     /**
-     * Serves one connection to its end, on the calling thread. The caller closes it afterwards.
+     * Serves one connection on the calling thread until it ends. The caller closes it afterwards.
      *
-     * @param in from the first byte of the first request on; closed when a client takes too long
-     *     for the head of a request
-     * @throws IOException when the connection breaks
+     * @param in the connection's input, starting at the first byte of the first request; closed if
+     *     the client takes too long to send a request head
+     * @throws IOException if the connection fails
      */
     public void serve(InputStream in, OutputStream out) throws IOException {
         try {
@@ -68,7 +64,7 @@ public final class StreamHttpServer implements AutoCloseable {
                                     new StreamSocket(in, out), listenerContext, router))
                     .handle(unlimited);
         } catch (CloseConnectionException e) {
-            // The client has gone, or was told that this was the last answer.
+            // The client disconnected, or the last response had Connection: close.
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (InterruptedException e) {
@@ -84,7 +80,7 @@ public final class StreamHttpServer implements AutoCloseable {
         executor.shutdownNow();
     }
 
-    /** What a web server knows of one of its listeners, with Helidon's defaults. */
+    /** A listener context with Helidon's defaults. */
     record DefaultListenerContext(
             ListenerConfig config,
             ExecutorService executor,

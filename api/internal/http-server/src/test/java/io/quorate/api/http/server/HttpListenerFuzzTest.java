@@ -89,7 +89,7 @@ class HttpListenerFuzzTest {
     private final ProtocolSelector protocolSelector =
             new ProtocolSelector(Optional.empty(), "", List.of(http1, http2));
 
-    /** Requests that Helidon's routing has seen since our parser accepted the last one. */
+    /** The number of requests that Helidon has routed since our parser accepted the last one. */
     private int routed;
 
     private boolean smuggled;
@@ -110,8 +110,8 @@ class HttpListenerFuzzTest {
     }
 
     /**
-     * The bytes of an HTTP/1 connection. The requests must not depend on how reads split them, and
-     * Helidon must never find a second request inside one.
+     * The input is the bytes of an HTTP/1 connection. The requests must not depend on how reads
+     * split it, and Helidon must never find a second request inside one.
      */
     @FuzzTarget(saveGenerated = false)
     void http1(byte[] input) throws InterruptedException {
@@ -169,8 +169,9 @@ class HttpListenerFuzzTest {
     }
 
     /**
-     * The header block of an HTTP/2 request, a byte 0xff, and its body. The request is converted to
-     * HTTP/1.1 for Helidon, which must see at most one, and the stream must end.
+     * The input is the header block of an HTTP/2 request, a byte 0xff, and the body. The request is
+     * translated to HTTP/1.1 for Helidon, which must see at most one request, and the stream must
+     * end.
      */
     @FuzzTarget(saveGenerated = false)
     void http2Page(byte[] input) {
@@ -254,7 +255,10 @@ class HttpListenerFuzzTest {
                 .getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** The first bytes of a connection: exactly the HTTP/2 preface selects HTTP/2. */
+    /**
+     * The input is the first bytes of a connection. HTTP/2 is selected if and only if they are its
+     * preface.
+     */
     @FuzzTarget(maxLength = 64)
     void protocolSelection(byte[] input) {
         String text = new String(input, StandardCharsets.ISO_8859_1);
@@ -268,7 +272,7 @@ class HttpListenerFuzzTest {
         } else {
             assertEquals(http1, protocolSelector.choose(reader));
         }
-        assertEquals(input[0], reader.read(), "the bytes stay in the reader");
+        assertEquals(input[0], reader.read(), "protocol detection must not consume bytes");
     }
 
     static List<String> protocolSelectionSeeds() {
@@ -296,7 +300,7 @@ class HttpListenerFuzzTest {
         public void close() {}
     }
 
-    /** Passes on the body once it is complete. */
+    /** Buffers the body and passes it to a callback when it is complete. */
     private static final class BufferingListener implements HttpRequestListener {
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
         private final Consumer<byte[]> onComplete;

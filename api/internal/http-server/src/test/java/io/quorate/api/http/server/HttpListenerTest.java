@@ -37,14 +37,17 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 final class HttpListenerTest {
-    /** With Nagle's algorithm one answer in some hundred came 40 ms late. */
+    /** With Nagle's algorithm, about one response in a few hundred was delayed by 40 ms. */
     @Test
     void tcpNoDelayIsEnabled() {
         var config = HttpListener.builder(HttpRouting.builder()).buildPrototype();
         assertTrue(config.connectionOptions().tcpNoDelay());
     }
 
-    /** The web server only logs that; a member went on and said that it serves its clients. */
+    /**
+     * Helidon only logs a bind failure, so a member could otherwise report that it is serving
+     * clients.
+     */
     @Test
     @Tag("EX-10")
     void addressInUseFailsWithEtcdMessage() throws IOException {
@@ -87,7 +90,7 @@ final class HttpListenerTest {
             slow.setSoTimeout(50_000);
             fast.setSoTimeout(50_000);
             for (int request = 0; request < 2; request++) {
-                // Between two requests one may wait.
+                // The timeout does not apply between requests.
                 if (request == 1) assertEquals(-1, slow.getInputStream().read());
                 write(fast, "GET / HTTP/1.1\r\nHost: x\r\n\r\n");
                 if (request == 0) write(slow, "GET / HTTP/1.1\r\nHost: x\r\n");
@@ -104,7 +107,7 @@ final class HttpListenerTest {
                 SSLSocket socket = server.connect("TLSv1.3")) {
             byte[] header = socket.getInputStream().readNBytes(9);
             assertEquals(4, header[3], "frame type SETTINGS");
-            assertEquals(0, header[4], "the server's own, not an acknowledgement");
+            assertEquals(0, header[4], "expected the server's SETTINGS, not an ACK");
         }
     }
 
@@ -123,7 +126,7 @@ final class HttpListenerTest {
         }
     }
 
-    /** A TLS listener that serves nothing but gRPC. */
+    /** A gRPC-only TLS listener. */
     private static final class GrpcOnlyServer implements AutoCloseable {
         private final TlsContexts tls;
         private final HttpListener listener;
@@ -166,12 +169,12 @@ final class HttpListenerTest {
         }
     }
 
-    /** The first line of an answer, of which the rest is read too. */
+    /** Reads a complete response and returns its status line. */
     private static String firstLine(Socket socket) throws IOException {
         StringBuilder response = new StringBuilder();
         while (!response.toString().endsWith("\r\n\r\nok")) {
             int next = socket.getInputStream().read();
-            if (next < 0) return response + " and the end";
+            if (next < 0) return response + " <EOF>";
             response.append((char) next);
         }
         return response.substring(0, response.indexOf("\n") + 1);

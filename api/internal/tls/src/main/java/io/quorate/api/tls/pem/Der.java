@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** ASN.1 in its distinguished encoding (X.690), as far as keys and certificates need it. */
+/** The subset of the ASN.1 Distinguished Encoding Rules (X.690) that keys and certificates need. */
 public final class Der {
     private Der() {}
 
@@ -20,12 +20,12 @@ public final class Der {
         return tagged(4, value);
     }
 
-    /** A bit string of whole bytes. */
+    /** Encodes a BIT STRING of whole bytes. */
     public static byte[] bitString(byte[] value) {
         return tagged(3, new byte[] {0}, value);
     }
 
-    /** A tag, the length of the parts, the parts. */
+    /** Encodes a tag, a length, and the concatenated parts as the content. */
     public static byte[] tagged(int tag, byte[]... parts) {
         int length = 0;
         for (byte[] part : parts) length += part.length;
@@ -45,13 +45,14 @@ public final class Der {
         return out.toByteArray();
     }
 
-    /** A tag and what stands behind its length. */
+    /** A decoded value: its tag and its content bytes. */
     public record Field(int tag, byte[] content) {}
 
     /**
-     * What the first field with this tag in a sequence holds; empty when there is none.
+     * Returns the content of the first element of a sequence that has the given tag, or empty if
+     * there is none.
      *
-     * @throws IOException for bytes that end too early
+     * @throws IOException if the input is truncated
      */
     static Optional<byte[]> field(byte[] sequence, int tag) throws IOException {
         return fields(fields(sequence).getFirst().content).stream()
@@ -61,9 +62,9 @@ public final class Der {
     }
 
     /**
-     * All values that stand one after the other.
+     * Decodes consecutive values.
      *
-     * @throws IOException for bytes that end too early
+     * @throws IOException if the input is truncated
      */
     public static List<Field> fields(byte[] values) throws IOException {
         try {
@@ -75,11 +76,11 @@ public final class Der {
             }
             return fields;
         } catch (BufferUnderflowException e) {
-            throw new IOException("a value is cut short", e);
+            throw new IOException("truncated DER value", e);
         }
     }
 
-    /** Takes the next value, and returns what stands behind its tag and its length. */
+    /** Consumes the next value and returns its content. */
     private static byte[] content(ByteBuffer in) {
         in.get();
         int length = in.get() & 255;

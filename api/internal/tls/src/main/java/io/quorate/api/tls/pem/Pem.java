@@ -30,7 +30,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/** Certificates and keys out of PEM files (RFC 7468), in the forms that openssl and Go write. */
+/**
+ * Reads certificates and keys from PEM files (RFC 7468), in the formats that OpenSSL and Go write.
+ */
 public final class Pem {
     private static final String BEGIN = "-----BEGIN ";
     private static final String END = "-----END ";
@@ -64,24 +66,24 @@ public final class Pem {
     private record Block(String label, boolean encrypted, byte[] der) {}
 
     /**
-     * All certificates of a file.
+     * Reads all certificates in a file.
      *
-     * @throws IOException for a file that cannot be read or has none, in Go's words where they say
-     *     enough
-     * @throws GeneralSecurityException for one that is no certificate
+     * @throws IOException if the file cannot be read or contains no certificate; the message
+     *     matches Go's where that is informative
+     * @throws GeneralSecurityException if a certificate is malformed
      */
     public static List<X509Certificate> certificates(Path file)
             throws IOException, GeneralSecurityException {
         return certificates(file, read(file));
     }
 
-    /** As above, of what was read already. */
+    /** Parses all certificates in the content of a file. */
     public static List<X509Certificate> certificates(Path name, byte[] file)
             throws IOException, GeneralSecurityException {
         List<X509Certificate> found = new ArrayList<>();
         for (byte[] der : encodedCertificates(file)) found.add(certificate(der));
         if (found.isEmpty()) {
-            throw new IOException(name + " holds no PEM certificate");
+            throw new IOException(name + " contains no PEM certificate");
         }
         return found;
     }
@@ -101,20 +103,21 @@ public final class Pem {
     }
 
     /**
-     * The first private key of a file: PKCS #8, PKCS #1 or SEC 1, unencrypted. As in Go, the
-     * content decides the format, and any label that ends in {@code PRIVATE KEY} is accepted.
+     * Reads the first private key in a file, which must be unencrypted PKCS #8, PKCS #1 or SEC 1.
+     * As in Go, the content determines the format, and any label that ends in {@code PRIVATE KEY}
+     * is accepted.
      *
-     * @throws IOException for a file that cannot be read or has none
-     * @throws GeneralSecurityException for a key of an unknown kind
+     * @throws IOException if the file cannot be read or contains no private key
+     * @throws GeneralSecurityException if the key type is unsupported
      */
     public static PrivateKey privateKey(Path file) throws IOException, GeneralSecurityException {
         return privateKey(file.toString(), read(file));
     }
 
     /**
-     * As {@link #privateKey(Path)}, of what was read already.
+     * Like {@link #privateKey(Path)}, for content that has already been read.
      *
-     * @param name of the file, for errors
+     * @param name the file name, for error messages
      */
     public static PrivateKey privateKey(String name, byte[] file)
             throws IOException, GeneralSecurityException {
@@ -122,12 +125,12 @@ public final class Pem {
     }
 
     /**
-     * The first public key of a file: one by itself, in X.509's form or PKCS #1, or that of a
+     * Parses the first public key in a file: a SubjectPublicKeyInfo, a PKCS #1 key, or the key of a
      * certificate.
      *
-     * @param name of the file, for errors
-     * @throws IOException for a file that has none
-     * @throws GeneralSecurityException for a key of an unknown kind
+     * @param name the file name, for error messages
+     * @throws IOException if there is no public key
+     * @throws GeneralSecurityException if the key type is unsupported
      */
     public static PublicKey publicKey(String name, byte[] file)
             throws IOException, GeneralSecurityException {
@@ -143,20 +146,20 @@ public final class Pem {
                     return certificate(block.der()).getPublicKey();
                 }
                 default -> {
-                    // Curve parameters may stand in the same file.
+                    // The file may also contain curve parameters.
                 }
             }
         }
-        throw new IOException(name + " holds no PEM public key");
+        throw new IOException(name + " contains no PEM public key");
     }
 
     /**
-     * The public key that belongs to the first private key of a file; empty when the file does not
-     * tell it, which happens with keys on curves that neither openssl nor Go wrote.
+     * Returns the public key that corresponds to the first private key in a file. The result is
+     * empty if an EC key omits its public point, which OpenSSL and Go always include.
      *
-     * @param name of the file, for errors
-     * @throws IOException for a file that has no private key
-     * @throws GeneralSecurityException for a key of an unknown kind
+     * @param name the file name, for error messages
+     * @throws IOException if there is no private key
+     * @throws GeneralSecurityException if the key type is unsupported
      */
     public static Optional<PublicKey> derivePublicKey(String name, byte[] file)
             throws IOException, GeneralSecurityException {
@@ -174,7 +177,7 @@ public final class Pem {
         };
     }
 
-    /** It stands in SEC 1's optional field [1] (RFC 5915). */
+    /** Reads the public point from the optional field [1] of SEC 1 (RFC 5915). */
     private static Optional<PublicKey> publicPoint(String name, byte[] pkcs8)
             throws IOException, GeneralSecurityException {
         byte[] algorithm = Der.field(pkcs8, 0x30).orElseThrow();
@@ -186,8 +189,9 @@ public final class Pem {
     }
 
     /**
-     * No file has it, for it follows from the private key (RFC 8032 §5.1.5). The JDK computes it
-     * when it makes a pair of such keys, out of 32 random bytes: here they are those of the key.
+     * Derives an EdDSA public key, which key files do not store (RFC 8032 §5.1.5). The JDK computes
+     * it only while generating a key pair, so this supplies the private key as the generator's
+     * random input.
      */
     private static PublicKey derivePublicKey(EdECPrivateKey key) throws GeneralSecurityException {
         byte[] seed = key.getBytes().orElseThrow();
@@ -259,10 +263,10 @@ public final class Pem {
         }
     }
 
-    /** The first private key of a file in the form of PKCS #8, whatever form it has there. */
+    /** Returns the first private key in a file, converted to PKCS #8. */
     private static byte[] toPkcs8(String name, byte[] file) throws IOException {
         for (Block block : blocks(file)) {
-            // Certificates and curve parameters may stand in the same file.
+            // The file may also contain certificates and curve parameters.
             if (!(" " + block.label()).endsWith(" PRIVATE KEY")) continue;
             if (block.encrypted()) {
                 throw new IOException(name + " is encrypted; decrypt it with openssl pkey");
@@ -280,7 +284,7 @@ public final class Pem {
                                         + " is not in PKCS #8, PKCS #1 or SEC 1 format");
             };
         }
-        throw new IOException(name + " holds no PEM private key");
+        throw new IOException(name + " contains no PEM private key");
     }
 
     /** Returns the fields of a DER sequence; none if the bytes are something else. */
@@ -324,7 +328,7 @@ public final class Pem {
                 return KeyFactory.getInstance(algorithm)
                         .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
             } catch (InvalidKeySpecException e) {
-                // Another algorithm's.
+                // Try the next algorithm.
             }
         }
         throw new GeneralSecurityException(name + " is not an RSA, EC or Ed25519 key");
@@ -337,18 +341,23 @@ public final class Pem {
                 return KeyFactory.getInstance(algorithm)
                         .generatePublic(new X509EncodedKeySpec(der));
             } catch (InvalidKeySpecException e) {
-                // Another algorithm's.
+                // Try the next algorithm.
             }
         }
         throw new GeneralSecurityException(name + " is not an RSA, EC or Ed25519 key");
     }
 
-    /** PKCS #8 around an older form: version, algorithm, the key as an octet string. */
+    /**
+     * Wraps a PKCS #1 or SEC 1 key in PKCS #8: version, algorithm, and the key as an octet string.
+     */
     private static byte[] wrapInPkcs8(byte[] algorithm, byte[] key) {
         return Der.sequence(VERSION_0, algorithm, Der.octetString(key));
     }
 
-    /** The curve stands in SEC 1's optional field [0] (RFC 5915), which everybody writes. */
+    /**
+     * Reads the curve from the optional field [0] of SEC 1 (RFC 5915), which all common tools
+     * write.
+     */
     private static byte[] ecAlgorithm(String name, byte[] sec1) throws IOException {
         byte[] curve =
                 Der.field(sec1, 0xa0)
@@ -360,7 +369,7 @@ public final class Pem {
         return Der.sequence(EC, curve);
     }
 
-    /** One block of a PEM file, its lines as long as openssl's and Go's. */
+    /** Encodes one PEM block, with the same line length as OpenSSL and Go. */
     public static String block(String label, byte[] der) {
         String lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
         return "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";

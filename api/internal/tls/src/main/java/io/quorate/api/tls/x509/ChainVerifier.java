@@ -1,5 +1,7 @@
 package io.quorate.api.tls.x509;
 
+import org.jspecify.annotations.Nullable;
+
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.SignatureException;
@@ -16,26 +18,27 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Looks for a chain from the certificate that somebody shows to one that is trusted, by the rules
- * of Go's {@code crypto/x509}, which decide for all of etcd's tools (ADR 20). For one certificate
- * and one thread.
+ * Builds and validates a certificate chain with the rules of Go's {@code crypto/x509}, which etcd
+ * and all its tools use (ADR 20). An instance verifies one certificate and is not thread-safe.
  *
- * <p>A certificate is good when some chain is, and a chain is good when
+ * <p>A certificate is valid if at least one chain to a trusted certificate satisfies all of the
+ * following:
  *
  * <ul>
- *   <li>each of its certificates is valid now, the trusted one too, and has no critical extension
- *       that nobody here knows;
- *   <li>each was signed by the next, which may sign, with an algorithm that still counts;
- *   <li>no certificate that tells what its holder and all below may do leaves out the use at hand;
- *   <li>all names are such as the signers above may sign for.
+ *   <li>Every certificate, including the trusted one, is within its validity period and has no
+ *       unknown critical extension.
+ *   <li>Every certificate is signed by the next one, which must be a CA, with an accepted
+ *       algorithm.
+ *   <li>Every Extended Key Usage extension in the chain permits the requested usage.
+ *   <li>All names satisfy the name constraints of the CAs above them.
  * </ul>
  *
- * The key usage of the first certificate is not looked at: tools of all kinds write nonsense there.
+ * The Key Usage of the leaf is ignored, because many tools set it incorrectly.
  */
 public final class ChainVerifier {
     private static final String ID_CE = "2.5.29.";
 
-    /** What is checked here, and what only informs. */
+    /** Extensions that are either checked here or purely informational. */
     private static final Set<String> KNOWN_EXTENSIONS =
             Set.of(
                     ID_CE + "15",
@@ -50,7 +53,7 @@ public final class ChainVerifier {
     private static final String ANY_USAGE = "2.5.29.37.0";
     private static final int KEY_CERT_SIGN = 5;
 
-    /** Go's limit: a heap of certificates does not keep a processor busy. */
+    /** Go's limit, which bounds the CPU time that a large set of certificates can consume. */
     private static final int MAX_SIGNATURE_CHECKS = 100;
 
     private static final int MAX_RSA_BITS = 8192;
@@ -61,13 +64,13 @@ public final class ChainVerifier {
     private final Instant now;
     private int signatureChecks;
 
-    /** What was wrong with a chain that was whole. */
-    private CertificateException chainError;
+    /** The error of the first complete chain that failed validation. */
+    private @Nullable CertificateException chainError;
 
-    /** What was wrong with a certificate that may have signed; a guess at the reason. */
+    /** Why the first candidate issuer was rejected. Appended to the error as a hint. */
     private String hint = "";
 
-    /** What the holder of a certificate does with it. */
+    /** The required extended key usage. */
     public enum Usage {
         SERVER("1.3.6.1.5.5.7.3.1"),
         CLIENT("1.3.6.1.5.5.7.3.2");
@@ -86,10 +89,11 @@ public final class ChainVerifier {
     }
 
     /**
-     * @param presented the certificate in question, and others that may lead to a trusted one, in
-     *     any order
-     * @param hosts the certificate must stand for one of them; empty where that does not matter
-     * @throws CertificateException with Go's reason and the subject of the certificate
+     * Verifies a certificate.
+     *
+     * @param presented the leaf certificate, followed by intermediates in any order
+     * @param hosts the leaf must match at least one of them; empty to skip this check
+     * @throws CertificateException with Go's reason and the subject of the offending certificate
      */
     public void verify(List<X509Certificate> presented, List<String> hosts)
             throws CertificateException {
@@ -108,7 +112,7 @@ public final class ChainVerifier {
                 "x509: certificate signed by unknown authority" + hint, leaf);
     }
 
-    /** What keeps Go from reading a certificate at all. */
+    /** Rejects certificates that Go's parser or TLS stack would reject. */
     private static void checkParsable(X509Certificate certificate) throws CertificateException {
         SubjectAlternativeNames.of(certificate);
         if (certificate.getSerialNumber().signum() < 0) {
@@ -122,7 +126,10 @@ public final class ChainVerifier {
         }
     }
 
-    /** Whether a chain goes on to a trusted certificate and is good. */
+    /**
+     * Returns whether a partial chain can be extended to a valid chain that ends in a trusted
+     * certificate.
+     */
     private boolean buildChain(List<X509Certificate> chain, List<X509Certificate> intermediates)
             throws CertificateException {
         for (X509Certificate root : trusted) {
@@ -143,7 +150,9 @@ public final class ChainVerifier {
         return longer;
     }
 
-    /** Whether a certificate has signed the last one of a chain, and might do so. */
+    /**
+     * Returns whether a candidate signed the last certificate of the chain and was permitted to.
+     */
     private boolean isValidIssuer(
             X509Certificate candidate, List<X509Certificate> chain, boolean root)
             throws CertificateException {
@@ -174,14 +183,17 @@ public final class ChainVerifier {
     }
 
     /**
-     * @param intermediateCount how many certificates stand between the signer and the first one
+     * Verifies that a certificate may issue others.
+     *
+     * @param intermediateCount the number of intermediates between it and the leaf
      */
     private static void checkIsCa(X509Certificate candidate, int intermediateCount, boolean root)
             throws InvalidCertificateException {
         int maxPathLength = candidate.getBasicConstraints();
         boolean[] usages = candidate.getKeyUsage();
         boolean lacksCertSign = usages != null && anySet(usages) && !usages[KEY_CERT_SIGN];
-        // Those of version 1 have no extensions that could say it, so it is as they are trusted.
+        // Version 1 certificates have no extensions, so they are CAs only if they are trusted
+        // roots.
         if (maxPathLength < 0 && candidate.getVersion() >= 3 || lacksCertSign) {
             throw new InvalidCertificateException(
                     "x509: invalid signature: parent certificate cannot sign this kind of"
@@ -225,7 +237,10 @@ public final class ChainVerifier {
         }
     }
 
-    /** What does not depend on others. */
+    /**
+     * Performs the checks that do not depend on the chain: critical extensions and the validity
+     * period.
+     */
     private void checkCertificate(X509Certificate certificate) throws InvalidCertificateException {
         Set<String> critical = certificate.getCriticalExtensionOIDs();
         if (critical != null) {

@@ -6,11 +6,11 @@ import java.util.Optional;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 
-/** Whose a certificate is. */
+/** Extracts the common name (CN) of a certificate's subject. */
 public final class CommonName {
     private CommonName() {}
 
-    /** The common name of a certificate's subject, the last one where it has several. */
+    /** Returns the subject's common name, or the last one if there are several. */
     public static Optional<String> of(X509Certificate certificate) {
         try {
             return new LdapName(certificate.getSubjectX500Principal().getName())

@@ -11,14 +11,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * All names below one, in the constraints of a signer.
+ * One subtree of a CA's name constraints.
  *
- * @param kind as numbered in alternative names
- * @param value a domain, with a dot before it when it is no part itself; a mailbox; or an address
- *     and its mask
+ * @param kind the GeneralName type
+ * @param value a domain, with a leading dot if the domain itself is excluded; a mailbox; or an IP
+ *     address followed by its mask
  */
 public record GeneralSubtree(int kind, byte[] value) {
-    /** Those that can be checked, in Go's words. */
+    /** The supported name types, with their names in Go's error messages. */
     static final Map<Integer, String> KINDS =
             Map.of(1, "email address", 2, "DNS name", 6, "URI", 7, "IP address");
 
@@ -26,13 +26,15 @@ public record GeneralSubtree(int kind, byte[] value) {
     private static final int URL = 6;
     private static final int IP = 7;
 
-    /** The bits of a tag that number it. */
+    /** The bits of a tag that hold its number. */
     private static final int TAG_NUMBER_MASK = 0x1f;
 
     static GeneralSubtree of(Der.Field name) throws IOException {
         GeneralSubtree tree = new GeneralSubtree(name.tag() & TAG_NUMBER_MASK, name.content());
         int length = name.content().length;
-        if (tree.kind == IP && length != 8 && length != 32) throw new IOException("no network");
+        if (tree.kind == IP && length != 8 && length != 32) {
+            throw new IOException("invalid IP address constraint");
+        }
         return tree;
     }
 
@@ -41,7 +43,8 @@ public record GeneralSubtree(int kind, byte[] value) {
     }
 
     /**
-     * The host or address of a name, in lower case; empty when it has none that trees are about.
+     * Returns the host or address part of a name in lower case, or an empty string if it has none
+     * that constraints can match.
      */
     static String hostOf(int kind, String name) {
         String result = name;
@@ -59,7 +62,9 @@ public record GeneralSubtree(int kind, byte[] value) {
         }
     }
 
-    /** Whether a name of the same kind is here, whose place is this. */
+    /**
+     * Returns whether this subtree contains a name of the same type, given the name's host part.
+     */
     boolean contains(String name, String host) {
         if (kind == IP) return containsAddress(host);
         String base = toString();
@@ -85,7 +90,7 @@ public record GeneralSubtree(int kind, byte[] value) {
         return true;
     }
 
-    /** Whether a name with a star stands for one that is here, among others. */
+    /** Returns whether a wildcard name also covers a name in this subtree. */
     boolean overlapsWildcard(String host) {
         String domain = toString().toLowerCase(Locale.ROOT);
         int dot = domain.indexOf('.');

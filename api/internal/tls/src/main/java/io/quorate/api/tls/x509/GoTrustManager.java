@@ -2,6 +2,8 @@ package io.quorate.api.tls.x509;
 
 import io.quorate.api.tls.pem.Pem;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -24,23 +26,27 @@ import javax.net.ssl.StandardConstants;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Trusts the certificates that Go would trust; {@link ChainVerifier} has the rules. The host of a
- * server is looked at where the connection asks for that, as the JDK's clients of HTTPS do. Any
- * thread.
+ * A trust manager that accepts the same certificates as Go; {@link ChainVerifier} implements the
+ * rules. The server's host name is verified if the connection's endpoint identification algorithm
+ * is {@code HTTPS}. Thread-safe.
  */
 public final class GoTrustManager extends X509ExtendedTrustManager {
-    /** Null for the system roots, which a server that asks for no certificate never needs. */
-    private final List<X509Certificate> trusted;
+    /**
+     * Null for the system roots. They are loaded lazily, because a server without client
+     * authentication never needs them.
+     */
+    private final @Nullable List<X509Certificate> trusted;
 
     GoTrustManager(List<X509Certificate> trusted) {
         this.trusted = trusted;
     }
 
     /**
-     * The authorities of a file, or the {@link SystemRoots}.
+     * Returns a trust manager for the CA certificates in a file or, without a file, for the {@link
+     * SystemRoots}.
      *
-     * @throws IOException for a file that cannot be read
-     * @throws GeneralSecurityException for one without certificates
+     * @throws IOException if the file cannot be read
+     * @throws GeneralSecurityException if it has no valid certificates
      */
     public static GoTrustManager load(Optional<Path> file)
             throws IOException, GeneralSecurityException {
@@ -102,7 +108,8 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
     }
 
     private static CertificateException withoutConnection() {
-        return new CertificateException("a server is judged with its connection only");
+        return new CertificateException(
+                "cannot verify a server certificate without its connection");
     }
 
     @Override
@@ -116,9 +123,9 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
         new ChainVerifier(trusted(), usage, Instant.now()).verify(List.of(chain), hosts);
     }
 
-    /** The name that was asked for and the host that was connected to; either will do. */
-    private static List<String> expectedHosts(SSLParameters parameters, SSLSession session)
-            throws CertificateException {
+    /** Returns the SNI name and the connected host. The certificate may match either. */
+    private static List<String> expectedHosts(
+            SSLParameters parameters, @Nullable SSLSession session) throws CertificateException {
         if (!"HTTPS".equalsIgnoreCase(parameters.getEndpointIdentificationAlgorithm())) {
             return List.of();
         }
@@ -131,7 +138,8 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
         }
         if (session != null && session.getPeerHost() != null) hosts.add(session.getPeerHost());
         if (hosts.isEmpty()) {
-            throw new CertificateException("nobody knows the host that was connected to");
+            throw new CertificateException(
+                    "cannot verify the server certificate: the host name is unknown");
         }
         return hosts;
     }

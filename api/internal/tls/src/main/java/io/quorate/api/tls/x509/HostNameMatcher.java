@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Which hosts a certificate stands for, by the rules of Go's {@code crypto/x509} and etcd's. */
+/**
+ * Matches hosts against a certificate's subject alternative names, with the rules of Go's {@code
+ * crypto/x509} and of etcd.
+ */
 public final class HostNameMatcher {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
@@ -27,7 +30,7 @@ public final class HostNameMatcher {
 
     private HostNameMatcher() {}
 
-    /** Whether a text is an IP address rather than a name. */
+    /** Returns whether a host is an IP address rather than a name. */
     public static boolean isAddress(String host) {
         return parseAddress(host).isPresent();
     }
@@ -54,12 +57,15 @@ public final class HostNameMatcher {
                 if (name.kind() == kind) found.add(name.value());
             }
         } catch (CertificateParsingException e) {
-            // Verifier rejects such a certificate.
+            // Chain verification rejects such a certificate.
         }
         return found;
     }
 
-    /** Whether a certificate stands for a host; only its alternative names count. */
+    /**
+     * Returns whether a certificate is valid for a host. Only subject alternative names are
+     * considered.
+     */
     public static boolean matchesHost(X509Certificate certificate, String host) {
         if (isAddress(host)) {
             return addresses(certificate).stream()
@@ -74,8 +80,8 @@ public final class HostNameMatcher {
     }
 
     /**
-     * RFC 6125 §6.4.3: a star stands for the whole first label. What is no host name matches only
-     * itself.
+     * Matches a name against a pattern. A wildcard must be the entire first label (RFC 6125
+     * §6.4.3). A string that is not a valid host name matches only itself.
      */
     private static boolean matches(String pattern, String host) {
         String lowerPattern = pattern.toLowerCase(Locale.ROOT);
@@ -93,17 +99,17 @@ public final class HostNameMatcher {
         return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     }
 
-    /** Whether there is an alternative name of a kind that anybody here looks at. */
+    /** Returns whether the certificate has a subject alternative name of a supported type. */
     static boolean hasSupportedNames(X509Certificate certificate) {
         return GeneralSubtree.KINDS.keySet().stream()
                 .anyMatch(kind -> !names(certificate, kind).isEmpty());
     }
 
     /**
-     * Whether a certificate stands for none of some hosts.
+     * Verifies that a certificate is valid for at least one of the hosts.
      *
-     * @param hosts none for any
-     * @return why not for the last one, in Go's words
+     * @param hosts if empty, any certificate matches
+     * @return Go's error message for the last host, or empty if a host matches
      */
     public static Optional<String> findMismatch(X509Certificate certificate, List<String> hosts) {
         if (hosts.isEmpty() || hosts.stream().anyMatch(host -> matchesHost(certificate, host))) {
@@ -132,10 +138,11 @@ public final class HostNameMatcher {
     }
 
     /**
-     * Whether a certificate may come from this address (TL-05): it names the address, or a name
-     * that leads to it or that it leads to. One without names may come from anywhere.
+     * Verifies that a client certificate matches the client's address: it must list the address, or
+     * a DNS name that matches by forward or reverse lookup. A certificate without IP addresses and
+     * DNS names matches any address.
      *
-     * @return why not, or empty
+     * @return the error message, or an empty string if the certificate matches
      */
     public static String checkClientAddress(X509Certificate certificate, InetAddress remote) {
         List<String> addresses = addresses(certificate);
@@ -167,7 +174,7 @@ public final class HostNameMatcher {
             try {
                 if (HostLookup.addresses(name).contains(remote)) return true;
             } catch (UnknownHostException e) {
-                // Another name may lead there.
+                // Another name may still match.
             }
         }
         return false;

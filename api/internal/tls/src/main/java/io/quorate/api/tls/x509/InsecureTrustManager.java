@@ -7,8 +7,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Looks at nothing: for certificates that nobody can check, and for tests. Extended, so that the
- * JDK adds no check of the name.
+ * Accepts any certificate. Used with self-signed peer certificates and in tests. It extends {@link
+ * X509ExtendedTrustManager} so that the JDK does not add its own host name check.
  */
 public final class InsecureTrustManager extends X509ExtendedTrustManager {
     @Override

@@ -3,7 +3,10 @@ package io.quorate.api.tls.x509;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 
-/** Why a certificate is refused, in the words of Go's {@code crypto/x509}, and which one it is. */
+/**
+ * Thrown if a certificate fails validation. The message has the reason as Go's {@code crypto/x509}
+ * reports it, and identifies the certificate.
+ */
 final class InvalidCertificateException extends CertificateException {
     private static final long serialVersionUID = 1;
 
@@ -14,7 +17,7 @@ final class InvalidCertificateException extends CertificateException {
         this.reason = reason;
     }
 
-    /** Without the certificate. */
+    /** Returns the reason, without the identification of the certificate. */
     String reason() {
         return reason;
     }
@@ -22,6 +25,8 @@ final class InvalidCertificateException extends CertificateException {
     private static String describe(X509Certificate certificate) {
         String subject = certificate.getSubjectX500Principal().getName();
         String serial = certificate.getSerialNumber().toString(16);
-        return subject.isEmpty() ? "number " + serial : "\"" + subject + "\", number " + serial;
+        return subject.isEmpty()
+                ? "serial number " + serial
+                : "\"" + subject + "\", serial number " + serial;
     }
 }

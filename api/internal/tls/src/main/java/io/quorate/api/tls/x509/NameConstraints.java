@@ -11,22 +11,22 @@ import java.util.NoSuchElementException;
 import java.util.stream.Stream;
 
 /**
- * Which names a signer may sign for (RFC 5280 §4.2.1.10), as Go reads it. Only alternative names
- * count: anybody may sign a certificate without any, where the JDK would take its common name for a
- * host.
+ * The name constraints of a CA (RFC 5280 §4.2.1.10), as Go interprets them. They apply only to
+ * subject alternative names, so any CA may issue a certificate that has none. The JDK would treat
+ * its common name as a host name.
  *
- * @param permitted a name must be below one of those that are of its kind, if there are any
- * @param excluded a name must be below none of these
+ * @param permitted if it has subtrees of a name's type, the name must be in one of them
+ * @param excluded a name must be in none of these subtrees
  */
 public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtree> excluded) {
     private static final String OID = "2.5.29.30";
     private static final int PERMITTED_SUBTREES_TAG = 0xa0;
 
     /**
-     * Those of a signer.
+     * Reads the constraints of a CA certificate.
      *
-     * @throws CertificateException when they cannot be read, or when some are of a kind that nobody
-     *     here can check but must
+     * @throws CertificateException if the extension is malformed, or is critical and has an
+     *     unsupported name type
      */
     public static NameConstraints of(X509Certificate issuer) throws CertificateException {
         byte[] extension = issuer.getExtensionValue(OID);
@@ -59,9 +59,9 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
     }
 
     /**
-     * Looks at all alternative names of certificates.
+     * Checks all subject alternative names of the given certificates.
      *
-     * @throws CertificateException for one that the signer may not sign for
+     * @throws CertificateException if a name violates the constraints
      */
     public void check(List<X509Certificate> signed) throws CertificateException {
         if (permitted.isEmpty() && excluded.isEmpty()) return;

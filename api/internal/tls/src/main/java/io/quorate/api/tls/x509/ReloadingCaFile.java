@@ -12,11 +12,11 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * The trusted certificates of a file, as it is at each connection, so that an authority can be
- * exchanged without a restart (TL-09). Any thread.
+ * A CA file that is reread for each connection, so that CAs can be rotated without a restart.
+ * Thread-safe.
  *
- * <p>While the file is missing or cannot be read, the last ones that could count: the member is no
- * less safe for that, and keeps its peers.
+ * <p>While the file is missing or invalid, the most recent valid certificates remain in effect.
+ * This is no less secure, and keeps the member connected to its peers.
  */
 public final class ReloadingCaFile {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
@@ -28,8 +28,10 @@ public final class ReloadingCaFile {
     private String lastError = "";
 
     /**
-     * @throws IOException for a file that cannot be read
-     * @throws GeneralSecurityException for one that cannot be used
+     * Loads the file.
+     *
+     * @throws IOException if it cannot be read
+     * @throws GeneralSecurityException if it contains an invalid certificate
      */
     public ReloadingCaFile(Path file) throws IOException, GeneralSecurityException {
         this.file = file;
@@ -56,7 +58,7 @@ public final class ReloadingCaFile {
                 lastError = e.toString();
                 LOG.log(
                         WARNING,
-                        "cannot use the trusted certificates; those of before still count",
+                        "failed to reload the trusted CA file; keeping the previous certificates",
                         Map.of("trusted-ca-file", file.toString(), "error", lastError));
             }
         }

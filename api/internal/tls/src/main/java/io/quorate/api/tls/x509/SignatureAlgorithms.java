@@ -1,5 +1,7 @@
 package io.quorate.api.tls.x509;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
@@ -10,13 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Which signatures of certificates count, as in Go's {@code crypto/x509}. */
+/** The certificate signature algorithms that Go's {@code crypto/x509} accepts. */
 public final class SignatureAlgorithms {
     private static final String PKCS1 = "1.2.840.113549.1.1.";
     private static final String ECDSA = "1.2.840.10045.4.";
     private static final String PSS = PKCS1 + "10";
 
-    /** With SHA-256, SHA-384 and SHA-512; Ed25519. */
+    /** RSA and ECDSA with SHA-256, SHA-384 or SHA-512, and Ed25519. */
     private static final Set<String> ACCEPTED =
             Set.of(
                     PKCS1 + "11",
@@ -35,7 +37,7 @@ public final class SignatureAlgorithms {
 
     private SignatureAlgorithms() {}
 
-    /** Go's words for a signature that counts for nothing. */
+    /** Returns Go's error message if the certificate's signature algorithm is not accepted. */
     public static Optional<String> findError(X509Certificate certificate) {
         String algorithm = certificate.getSigAlgOID();
         if (ACCEPTED.contains(algorithm)) return Optional.empty();
@@ -50,8 +52,11 @@ public final class SignatureAlgorithms {
                                 : "insecure algorithm " + insecure));
     }
 
-    /** One hash for all, and a salt as long as it. */
-    private static boolean hasStandardPssParameters(byte[] parameters) {
+    /**
+     * Returns whether the digest and MGF1 use the same hash, and the salt has the length of that
+     * hash.
+     */
+    private static boolean hasStandardPssParameters(byte @Nullable [] parameters) {
         if (parameters == null) return false;
         try {
             AlgorithmParameters decoded = AlgorithmParameters.getInstance("RSASSA-PSS");

@@ -24,14 +24,15 @@ final class SubjectAlternativeNames {
     /**
      * One name.
      *
-     * @param kind a key of {@link GeneralSubtree#KINDS}
+     * @param kind the GeneralName type, a key of {@link GeneralSubtree#KINDS}
+     * @param value the name, or the text form of an IP address
      */
     record Name(int kind, String value) {}
 
     private SubjectAlternativeNames() {}
 
     /**
-     * Returns the names of the kinds that Go reads, in the order of the certificate.
+     * Returns the names of the types that Go supports, in certificate order.
      *
      * @throws CertificateParsingException if the extension is malformed
      */

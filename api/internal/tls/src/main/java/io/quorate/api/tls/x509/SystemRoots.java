@@ -2,6 +2,8 @@ package io.quorate.api.tls.x509;
 
 import io.quorate.api.tls.pem.Pem;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -43,7 +45,7 @@ final class SystemRoots {
                     "/etc/ssl/cert.pem");
     private static final List<String> DIRECTORIES = List.of("/etc/ssl/certs", "/etc/pki/tls/certs");
 
-    private static List<X509Certificate> loaded;
+    private static @Nullable List<X509Certificate> loaded;
 
     private SystemRoots() {}
 

@@ -130,7 +130,7 @@ final class PemTest {
         return Pem.privateKey("key", file.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Counts the certificates, each of which must be the one of this test. */
+    /** Counts the certificates in a file, and asserts that each equals {@link #CERTIFICATE}. */
     private static int count(String file) {
         List<byte[]> found = Pem.encodedCertificates(file.getBytes(StandardCharsets.UTF_8));
         for (byte[] der : found) assertEquals(CERTIFICATE, Pem.block("CERTIFICATE", der));

@@ -23,7 +23,7 @@ import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/** Fuzz targets for PEM, DER and the checks of certificates. */
+/** Fuzz targets for PEM, DER and certificate validation. */
 class TlsFuzzTest {
     @FuzzTarget(rejects = {IOException.class, GeneralSecurityException.class})
     void certificate(byte[] input) throws IOException, GeneralSecurityException {

@@ -13,7 +13,7 @@ import java.security.spec.RSAPublicKeySpec;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Certificates as people make them, right and wrong, and what Go says to each. */
+/** Valid and invalid certificates as they occur in practice, each with Go's verdict. */
 final class CertificateCases {
     private static final String UNKNOWN = "x509: certificate signed by unknown authority";
     private static final String USAGE = "x509: certificate specifies an incompatible key usage";
@@ -36,12 +36,14 @@ final class CertificateCases {
             new TestCertificateBuilder("between").ca().signWith(root);
 
     /**
-     * One who shows certificates, and one who judges them.
+     * One handshake scenario.
      *
-     * @param host that a client connects to; empty where a server judges a client
-     * @param expectedError a part of Go's refusal; empty when all is well
-     * @param presented the first has a key
-     * @param trusted by the one who judges
+     * @param name the display name
+     * @param host the host that the client connects to; empty if a server verifies a client
+     *     certificate
+     * @param expectedError a substring of Go's error message; empty if the certificate is valid
+     * @param presented the presented chain, leaf first
+     * @param trusted the CA certificates of the verifying side
      */
     record Case(
             String name,
@@ -87,53 +89,53 @@ final class CertificateCases {
     private void usages() {
         int kubernetes =
                 TestCertificateBuilder.KEY_ENCIPHERMENT | TestCertificateBuilder.DATA_ENCIPHERMENT;
-        server("no usage told", "", localhostCertificate().signWith(root));
+        server("no key usage", "", localhostCertificate().signWith(root));
         server(
-                "key usage of the Kubernetes manual",
+                "key usage from the Kubernetes documentation",
                 "",
                 localhostCertificate().keyUsage(kubernetes).signWith(root));
         add(
-                "the same with RSA",
+                "key usage from the Kubernetes documentation, RSA",
                 "localhost",
                 "",
                 List.of(localhostCertificate().keys(RSA).keyUsage(kubernetes).signWith(rsaRoot)),
                 List.of(rsaRoot));
         server(
-                "key usage for lists alone",
+                "key usage cRLSign only",
                 "",
                 localhostCertificate().keyUsage(TestCertificateBuilder.CRL_SIGN).signWith(root));
         server(
-                "purpose of servers",
+                "extended key usage serverAuth",
                 "",
                 localhostCertificate()
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH)
                         .signWith(root));
         server(
-                "any purpose",
+                "any extended key usage",
                 "",
                 localhostCertificate().extendedKeyUsage("2.5.29.37.0").signWith(root));
         server(
-                "purpose of clients",
+                "extended key usage clientAuth",
                 USAGE,
                 localhostCertificate()
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH)
                         .signWith(root));
         server(
-                "purpose of code",
+                "extended key usage codeSigning",
                 USAGE,
                 localhostCertificate().extendedKeyUsage("1.3.6.1.5.5.7.3.3").signWith(root));
         IssuedCertificate clientOnlyCa =
-                new TestCertificateBuilder("for clients")
+                new TestCertificateBuilder("client-only CA")
                         .ca()
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH)
                         .signWith(root);
         server(
-                "purpose forbidden above",
+                "serverAuth not permitted by the intermediate",
                 USAGE,
                 localhostCertificate().signWith(clientOnlyCa),
                 clientOnlyCa);
         server(
-                "purpose taken against the one above",
+                "leaf claims serverAuth that the intermediate does not permit",
                 USAGE,
                 localhostCertificate()
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH)
@@ -145,7 +147,7 @@ final class CertificateCases {
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH)
                         .selfSign();
         add(
-                "purpose forbidden at the root",
+                "serverAuth not permitted by the root",
                 "localhost",
                 USAGE,
                 List.of(localhostCertificate().signWith(clientOnlyRoot)),
@@ -171,14 +173,14 @@ final class CertificateCases {
         IssuedCertificate weakIntermediate =
                 new TestCertificateBuilder("weak").ca().signature("SHA1withECDSA").signWith(root);
         server(
-                "SHA-1 above",
+                "SHA-1 intermediate",
                 UNKNOWN,
                 localhostCertificate().signWith(weakIntermediate),
                 weakIntermediate);
         IssuedCertificate oldRoot =
                 new TestCertificateBuilder("old").ca().signature("SHA1withECDSA").selfSign();
         add(
-                "SHA-1 at the root",
+                "SHA-1 root",
                 "localhost",
                 "",
                 List.of(localhostCertificate().signWith(oldRoot)),
@@ -197,14 +199,14 @@ final class CertificateCases {
         IssuedCertificate small =
                 new TestCertificateBuilder("small").keys(SMALL_RSA).ca().selfSign();
         add(
-                "signer with 512 bits",
+                "512-bit issuer key",
                 "localhost",
                 "512-bit keys are insecure",
                 List.of(localhostCertificate().signWith(small)),
                 List.of(small));
         IssuedCertificate huge = new TestCertificateBuilder("huge").keys(hugeKey()).signWith(root);
         server(
-                "one of more than 8192 bits among them",
+                "unrelated certificate with more than 8192 bits",
                 "RSA key larger than 8192 bits",
                 localhostCertificate().signWith(root),
                 huge);
@@ -214,7 +216,7 @@ final class CertificateCases {
         add(name, "localhost", expectedError, List.of(builder.signWith(rsaRoot)), List.of(rsaRoot));
     }
 
-    /** Nobody signs with it. */
+    /** Returns an oversized public key, which is never used for signing. */
     private static KeyPair hugeKey() {
         try {
             BigInteger modulus = BigInteger.ONE.shiftLeft(8200).add(BigInteger.ONE);
@@ -274,7 +276,7 @@ final class CertificateCases {
         host("localhost", "", withUri("no-scheme"));
     }
 
-    /** A certificate for localhost that also has a URI as an alternative name. */
+    /** Returns a certificate for localhost that also has a URI as an alternative name. */
     private static TestCertificateBuilder withUri(String uri) {
         byte[] names =
                 Der.sequence(
@@ -292,12 +294,12 @@ final class CertificateCases {
     }
 
     private void validityPeriods() {
-        server("run out", EXPIRED, localhostCertificate().validDays(-9, -1).signWith(root));
+        server("expired", EXPIRED, localhostCertificate().validDays(-9, -1).signWith(root));
         server("not yet valid", EXPIRED, localhostCertificate().validDays(1, 9).signWith(root));
         IssuedCertificate expiredRoot =
                 new TestCertificateBuilder("gone").ca().validDays(-9, -1).selfSign();
         add(
-                "run out at the root",
+                "expired root",
                 "localhost",
                 EXPIRED,
                 List.of(localhostCertificate().signWith(expiredRoot)),
@@ -305,7 +307,7 @@ final class CertificateCases {
         IssuedCertificate expiredIntermediate =
                 new TestCertificateBuilder("above").ca().validDays(-9, -1).signWith(root);
         server(
-                "run out above",
+                "expired intermediate",
                 EXPIRED,
                 localhostCertificate().signWith(expiredIntermediate),
                 expiredIntermediate);
@@ -313,59 +315,55 @@ final class CertificateCases {
 
     private void chains() {
         IssuedCertificate leaf = localhostCertificate().signWith(intermediate);
-        server("one between", "", leaf, intermediate);
-        server("one between that is not shown", UNKNOWN, leaf);
-        add(
-                "one between that is trusted itself",
-                "localhost",
-                "",
-                List.of(leaf),
-                List.of(intermediate));
+        server("one intermediate", "", leaf, intermediate);
+        server("missing intermediate", UNKNOWN, leaf);
+        add("trusted intermediate", "localhost", "", List.of(leaf), List.of(intermediate));
         IssuedCertificate deep = new TestCertificateBuilder("deep").ca().signWith(intermediate);
         IssuedCertificate unrelated = new TestCertificateBuilder("stranger").selfSign();
         server(
-                "others shown in any order",
+                "intermediates in arbitrary order",
                 "",
                 localhostCertificate().signWith(deep),
                 unrelated,
                 intermediate,
                 deep);
         add(
-                "of a stranger",
+                "untrusted issuer",
                 "localhost",
                 UNKNOWN,
                 List.of(localhostCertificate().signWith(root)),
                 List.of(unrelated));
         IssuedCertificate sameName = new TestCertificateBuilder("root").ca().selfSign();
         add(
-                "of a namesake",
+                "different CA with the same name",
                 "localhost",
                 UNKNOWN,
                 List.of(localhostCertificate().signWith(root)),
                 List.of(sameName));
         add(
-                "two authorities of one name",
+                "two CAs with the same name",
                 "localhost",
                 "",
                 List.of(localhostCertificate().signWith(root)),
                 List.of(sameName, root));
         IssuedCertificate self = localhostCertificate().selfSign();
-        add("trusted itself", "localhost", "", List.of(self), List.of(self));
+        add("trusted self-signed leaf", "localhost", "", List.of(self), List.of(self));
         IssuedCertificate expired = localhostCertificate().validDays(-9, -1).selfSign();
-        add("trusted itself and run out", "localhost", EXPIRED, List.of(expired), List.of(expired));
+        add(
+                "expired trusted self-signed leaf",
+                "localhost",
+                EXPIRED,
+                List.of(expired),
+                List.of(expired));
         IssuedCertificate plain = new TestCertificateBuilder("plain").signWith(root);
-        server(
-                "signed by one who may not",
-                CANNOT_SIGN,
-                localhostCertificate().signWith(plain),
-                plain);
+        server("issuer is not a CA", CANNOT_SIGN, localhostCertificate().signWith(plain), plain);
         IssuedCertificate crlOnly =
                 new TestCertificateBuilder("mute")
                         .ca()
                         .keyUsage(TestCertificateBuilder.CRL_SIGN)
                         .signWith(root);
         server(
-                "signed by one for lists alone",
+                "issuer has only cRLSign",
                 CANNOT_SIGN,
                 localhostCertificate().signWith(crlOnly),
                 crlOnly);
@@ -374,28 +372,24 @@ final class CertificateCases {
                         .ca()
                         .keyUsage(TestCertificateBuilder.CERT_SIGN)
                         .signWith(root);
-        server(
-                "signed by one for certificates",
-                "",
-                localhostCertificate().signWith(signer),
-                signer);
+        server("issuer has keyCertSign", "", localhostCertificate().signWith(signer), signer);
         IssuedCertificate pathLengthZero = new TestCertificateBuilder("last").ca(0).signWith(root);
         IssuedCertificate beyond =
                 new TestCertificateBuilder("beyond").ca().signWith(pathLengthZero);
         server(
-                "signed by the last that may",
+                "path length at the limit",
                 "",
                 localhostCertificate().signWith(pathLengthZero),
                 pathLengthZero);
         server(
-                "one too many",
+                "path length exceeded",
                 "too many intermediates",
                 localhostCertificate().signWith(beyond),
                 beyond,
                 pathLengthZero);
         IssuedCertificate v1Root = new TestCertificateBuilder("first").version(1).selfSign();
         add(
-                "root of version 1",
+                "version 1 root",
                 "localhost",
                 "",
                 List.of(localhostCertificate().signWith(v1Root)),
@@ -403,21 +397,21 @@ final class CertificateCases {
         IssuedCertificate v1Intermediate =
                 new TestCertificateBuilder("one").version(1).signWith(root);
         server(
-                "version 1 between",
+                "version 1 intermediate",
                 "not authorized to sign other certificates",
                 localhostCertificate().signWith(v1Intermediate),
                 v1Intermediate);
         server(
-                "number below zero",
+                "negative serial number",
                 "x509: negative serial number",
                 localhostCertificate().serial(-5).signWith(root));
         byte[] asn1Null = {5, 0};
         server(
-                "something new",
+                "unknown extension",
                 "",
                 localhostCertificate().extension("1.2.3.4", false, asn1Null).signWith(root));
         server(
-                "something new and critical",
+                "unknown critical extension",
                 UNHANDLED,
                 localhostCertificate().extension("1.2.3.4", true, asn1Null).signWith(root));
     }
@@ -429,7 +423,7 @@ final class CertificateCases {
                 new TestCertificateBuilder("c").permitted(TestCertificateBuilder.dns("localhost")),
                 localhostCertificate());
         constrained(
-                "with a dot",
+                "leading dot",
                 "",
                 new TestCertificateBuilder("c")
                         .permitted(
@@ -458,7 +452,7 @@ final class CertificateCases {
                 new TestCertificateBuilder("c").excluded(TestCertificateBuilder.dns("calhost")),
                 localhostCertificate());
         constrained(
-                "excluded behind a star",
+                "wildcard covers an excluded name",
                 NOT_FOR_NAME,
                 new TestCertificateBuilder("c")
                         .excluded(TestCertificateBuilder.dns("a.example.com")),
@@ -480,7 +474,7 @@ final class CertificateCases {
                 withUri("spiffe://trust_domain.example/etcd"));
         byte[] subject = Der.tagged(0xa4, Der.sequence());
         constrained(
-                "by subject",
+                "directory name constraint",
                 UNHANDLED,
                 new TestCertificateBuilder("c").permitted(subject),
                 localhostCertificate());
@@ -495,7 +489,7 @@ final class CertificateCases {
         server("names: " + name, expectedError, builder.signWith(constrained), constrained);
         IssuedCertificate constrainedRoot = ca.selfSign();
         add(
-                "names at the root: " + name,
+                "name constraints on the root: " + name,
                 "localhost",
                 expectedError,
                 List.of(builder.signWith(constrainedRoot)),
@@ -546,13 +540,13 @@ final class CertificateCases {
                         .permitted(TestCertificateBuilder.dns("example.com"))
                         .selfSign();
         add(
-                "client without hosts below names",
+                "client without SANs under name constraints",
                 "",
                 "",
                 List.of(new TestCertificateBuilder("alice").signWith(local)),
                 List.of(local));
         add(
-                "client of a stranger",
+                "client with an untrusted issuer",
                 "",
                 UNKNOWN,
                 List.of(new TestCertificateBuilder("alice").selfSign()),

@@ -39,8 +39,8 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * Certificates are judged as by Go, which all of etcd's tools are written in: each of a table, in a
- * handshake of ours and in one of Go's.
+ * Verifies that certificates are accepted and rejected as in Go, which etcd and its tools use. Each
+ * case runs in a handshake with our implementation and in one with Go's.
  */
 @Timeout(300)
 final class CertificateCasesTest {
@@ -89,7 +89,7 @@ final class CertificateCasesTest {
                 result);
     }
 
-    /** The expectations of the table itself. */
+    /** Validates the expectations in the table against Go itself. */
     @Test
     void expectedVerdictsMatchRealGo() throws Exception {
         Optional<Path> go =
@@ -99,7 +99,7 @@ final class CertificateCasesTest {
                         .map(path -> Path.of(path, "go"))
                         .filter(Files::isExecutable)
                         .findFirst();
-        assumeTrue(go.isPresent(), "there is no Go here to ask");
+        assumeTrue(go.isPresent(), "Go is not installed");
         ProcessBuilder run =
                 new ProcessBuilder(
                         go.get().toString(),
@@ -137,7 +137,10 @@ final class CertificateCasesTest {
                 false);
     }
 
-    /** What a client says to the server that shows these certificates. */
+    /**
+     * Returns the client's error for a server that presents the case's certificates, or an empty
+     * string.
+     */
     private static String verifyServer(Case testCase) throws Exception {
         TlsContexts server = new TlsContexts(files(testCase, Optional.empty()), TlsPolicy.DEFAULT);
         Optional<Path> trusted = Optional.of(caseDirectory(testCase).resolve("ca.pem"));
@@ -152,9 +155,12 @@ final class CertificateCasesTest {
         }
     }
 
-    /** What a server says to the client that shows these certificates. */
+    /**
+     * Returns the server's error for a client that presents the case's certificates, or an empty
+     * string.
+     */
     private static String verifyClient(Case testCase) throws Exception {
-        // Any identity will do for the server.
+        // The server's own certificate is irrelevant.
         TlsConfig files =
                 files(CASES.getFirst(), Optional.of(caseDirectory(testCase).resolve("ca.pem")));
         TlsContexts server = new TlsContexts(files, TlsPolicy.DEFAULT);

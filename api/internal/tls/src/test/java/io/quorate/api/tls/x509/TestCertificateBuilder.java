@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A certificate before it is signed, with whatever mistake a test wants in it. */
+/** Builds test certificates, including deliberately invalid ones. */
 public final class TestCertificateBuilder {
     static final int DIGITAL_SIGNATURE = 0x80;
     static final int KEY_ENCIPHERMENT = 0x20;
@@ -53,7 +53,7 @@ public final class TestCertificateBuilder {
     private int fromDays = -1;
     private int toDays = 9;
 
-    /** A certificate with its key, and the name that it signs others by. */
+    /** A signed certificate with its key pair and its encoded subject name. */
     public record IssuedCertificate(byte[] name, KeyPair keys, byte[] der) {
         public String certificatePem() {
             return Pem.block("CERTIFICATE", der);
@@ -86,19 +86,19 @@ public final class TestCertificateBuilder {
         }
     }
 
-    /** For others than a new one on P-256. */
+    /** Sets the key pair. The default is a new P-256 key. */
     TestCertificateBuilder keys(KeyPair keyPair) {
         keys = keyPair;
         return this;
     }
 
-    /** What it is signed with, for others than SHA-256. */
+    /** Sets the signature algorithm. The default uses SHA-256. */
     TestCertificateBuilder signature(String signatureAlgorithm) {
         algorithm = signatureAlgorithm;
         return this;
     }
 
-    /** Signed with RSASSA-PSS, SHA-256 and a salt. */
+    /** Signs with RSASSA-PSS, SHA-256 and the given salt length. */
     TestCertificateBuilder pss(int salt) {
         saltBytes = salt;
         return signature("RSASSA-PSS");
@@ -114,7 +114,7 @@ public final class TestCertificateBuilder {
         return this;
     }
 
-    /** From today on. */
+    /** Sets the validity period, in days relative to now. */
     TestCertificateBuilder validDays(int from, int to) {
         fromDays = from;
         toDays = to;
@@ -130,12 +130,12 @@ public final class TestCertificateBuilder {
         return this;
     }
 
-    /** May sign certificates. */
+    /** Marks the certificate as a CA. */
     TestCertificateBuilder ca() {
         return extension("2.5.29.19", true, Der.sequence(TestDer.yes()));
     }
 
-    /** As above, with so many others below it. */
+    /** Marks the certificate as a CA with a path length constraint. */
     public TestCertificateBuilder ca(int maxPathLength) {
         byte[] length = TestDer.integer(BigInteger.valueOf(maxPathLength));
         return extension("2.5.29.19", true, Der.sequence(TestDer.yes(), length));
@@ -152,7 +152,7 @@ public final class TestCertificateBuilder {
         return extension("2.5.29.37", false, Der.sequence(all.toArray(byte[][]::new)));
     }
 
-    /** Names and addresses. */
+    /** Adds DNS names and IP addresses as subject alternative names. */
     public TestCertificateBuilder hosts(String... hosts) {
         List<byte[]> all = new ArrayList<>();
         for (String host : hosts) {
@@ -173,12 +173,12 @@ public final class TestCertificateBuilder {
         }
     }
 
-    /** May sign for names below these only; empty for any. */
+    /** Adds name constraints with the given permitted subtrees. */
     public TestCertificateBuilder permitted(byte[]... names) {
         return extension("2.5.29.30", true, Der.sequence(subtrees(0xa0, names)));
     }
 
-    /** May sign for no names below these. */
+    /** Adds name constraints with the given excluded subtrees. */
     TestCertificateBuilder excluded(byte[]... names) {
         return extension("2.5.29.30", true, Der.sequence(subtrees(0xa1, names)));
     }

@@ -13,7 +13,7 @@ import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.connection.RpcException;
 
-/** {@code auth …} (CT-52). */
+/** The {@code auth} commands. */
 public final class AuthCommands {
     private static final String ROOT = "root";
     private static final String NO_ROOT_ROLE = "etcdserver: root user does not have root role";
@@ -39,7 +39,10 @@ public final class AuthCommands {
         }
     }
 
-    /** Gives the user root the role root when it has not got it. */
+    /**
+     * Enables authentication. If the root user lacks the root role, creates and grants that role
+     * first.
+     */
     private static void enable(Invocation invocation) {
         requireNoArguments(invocation);
         try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {

@@ -23,7 +23,7 @@ import io.quorate.etcdctl.util.KeyRanges;
 import java.util.List;
 import java.util.Locale;
 
-/** {@code role …} (CT-54, CT-55). */
+/** The {@code role} commands. */
 public final class RoleCommands {
     private RoleCommands() {}
 
@@ -130,7 +130,7 @@ public final class RoleCommands {
 
     // ---- permissions
 
-    /** A key, and the end of a range: empty for one key, zero for all keys from there on. */
+    /** A key range. The end is empty for a single key, and a zero byte for no upper bound. */
     private record Range(ByteString key, ByteString end) {}
 
     private static void grant(Invocation invocation) {

@@ -24,7 +24,7 @@ import io.quorate.etcdctl.connection.EtcdctlClient;
 import java.io.IOException;
 import java.util.List;
 
-/** {@code user …} (CT-53). */
+/** The {@code user} commands. */
 public final class UserCommands {
     private UserCommands() {}
 
@@ -147,7 +147,7 @@ public final class UserCommands {
         }
     }
 
-    // ---- the others
+    // ---- delete, get, list, roles
 
     private static void delete(Invocation invocation) {
         String user =
@@ -188,7 +188,7 @@ public final class UserCommands {
         }
     }
 
-    /** All formats begin with the same line here. */
+    /** Prints the permissions of each role. The first line is the same in every output format. */
     private static void printRoleDetails(
             CommandContext context, EtcdctlClient cluster, String user, List<String> roles) {
         context.terminal().println("User: " + user);

@@ -46,13 +46,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** {@code check perf} and {@code check datascale} (CT-56, CT-57). */
+/** The {@code check perf} and {@code check datascale} commands. */
 public final class CheckCommands {
     private static final int PERF_SECONDS = 60;
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(30);
     private static final String MEMORY_METRIC = "process_resident_memory_bytes";
 
-    /** Below this part of the wanted writes a second the cluster fails. */
+    /** The check fails at or below this fraction of the target write rate. */
     private static final double MIN_THROUGHPUT_RATIO = 0.9;
 
     private static final double MAX_LATENCY_SECONDS = 0.5;
@@ -108,11 +108,11 @@ public final class CheckCommands {
     }
 
     /**
-     * How much is asked of the cluster.
+     * The workload sizes of {@code --load}.
      *
-     * @param clients connections, each with one call at a time
-     * @param perSecond writes a second that {@code perf} makes
-     * @param keys keys that {@code datascale} writes
+     * @param clients the number of connections, each with one request in flight
+     * @param perSecond the target write rate of {@code perf}
+     * @param keys the number of keys that {@code datascale} writes
      */
     private enum Workload {
         SMALL(50, 150, 10_000),
@@ -144,9 +144,9 @@ public final class CheckCommands {
         }
     }
 
-    // ---- what both do
+    // ---- shared by perf and datascale
 
-    /** Where writes come from: each client takes the next one, or ends when there is none. */
+    /** Supplies puts to concurrent clients. An empty result stops the client. */
     private interface PutSource {
         Optional<PutRequest> next();
     }
@@ -201,7 +201,7 @@ public final class CheckCommands {
         }
     }
 
-    /** A key of a random number behind the prefix, always as long. */
+    /** Returns a fixed-length random key under the prefix. */
     private static ByteString randomKey(ByteString prefix, int bytes, SplittableRandom random) {
         byte[] name = new byte[bytes];
         long number = random.nextLong(Long.MAX_VALUE);
@@ -265,7 +265,7 @@ public final class CheckCommands {
 
     // ---- perf
 
-    /** Writes at a steady pace for a minute. */
+    /** Supplies puts at a fixed rate for one minute. */
     private static final class RateLimitedPuts implements PutSource {
         private final ByteString prefix;
         private final ByteString value = ByteString.copyFrom(new byte[1024]);
@@ -287,7 +287,7 @@ public final class CheckCommands {
             long due;
             ByteString key;
             synchronized (this) {
-                // Lost time is not made up for: the pace is an upper bound.
+                // The rate is an upper bound, so do not burst to make up for lost time.
                 nextNanos = Math.max(nextNanos + intervalNanos, System.nanoTime() - intervalNanos);
                 due = nextNanos;
                 key = randomKey(prefix, 256, random);
@@ -432,9 +432,9 @@ public final class CheckCommands {
     }
 
     /**
-     * The member's memory in bytes, from its metrics.
+     * Returns the member's resident memory in bytes, from its metrics.
      *
-     * @param phase for the message
+     * @param phase "before" or "after", for the error message
      */
     private static double residentMemory(CommandContext context, String endpoint, String phase) {
         try {

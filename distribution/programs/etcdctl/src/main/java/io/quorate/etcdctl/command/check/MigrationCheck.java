@@ -33,23 +33,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * {@code check migration}: what stands against replacing the next member
- * (docs/operations/migrate-from-etcd.md).
+ * The {@code check migration} command, which reports anything that makes it unsafe to replace the
+ * next member during a live migration (see {@code docs/operations/migrate-from-etcd.md}).
  */
 final class MigrationCheck {
     private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,6}).*");
 
-    /** By minor release, the first patch that is known to apply entries as we do. */
+    /**
+     * For each etcd minor version, the first patch release known to apply log entries as Quorate
+     * does.
+     */
     private static final Map<String, Integer> MIN_PATCH_BY_MINOR =
             Map.of("3.5", 34, "3.6", 14, "3.7", 1);
 
-    /** A compaction between two answers makes hashes incomparable; then all are asked again. */
+    /**
+     * A compaction between two responses makes their hashes incomparable, so the comparison is
+     * retried.
+     */
     private static final int HASH_ATTEMPTS = 3;
 
     private final CommandContext context;
     private final List<String> problems = new ArrayList<>();
 
-    /** A member that has answered. */
+    /** The status response of a member. */
     record MemberStatus(String name, String endpoint, StatusResponse status) {}
 
     private MigrationCheck(CommandContext context) {
@@ -59,7 +65,7 @@ final class MigrationCheck {
     static Command command() {
         return Command.leaf(
                 "migration",
-                "Check whether members of etcd and of Quorate can replace each other",
+                "Check whether the cluster is ready for a live migration between etcd and Quorate",
                 invocation -> new MigrationCheck(CommandContext.create(invocation)).run());
     }
 
@@ -99,16 +105,17 @@ final class MigrationCheck {
                 StatusResponse status = EndpointCommands.status(client);
                 if (status.getHeader().getMemberId() == member.getID()) {
                     println(
-                            "%s: release %s, database of %d bytes"
+                            "%s: version %s, database size %d bytes"
+                                    .formatted(name, status.getVersion(), status.getDbSize())
                                     .formatted(name, status.getVersion(), status.getDbSize()));
                     return Optional.of(new MemberStatus(name, endpoint, status));
                 }
-                failure = "another member is at " + endpoint;
+                failure = "a different member responds at " + endpoint;
             } catch (RpcException e) {
                 failure = e.getMessage();
             }
         }
-        return addProblem(name + " does not answer (" + failure + "); bring it back or remove it");
+        return addProblem(name + " is unreachable (" + failure + "); restart it or remove it");
     }
 
     private Optional<MemberStatus> addProblem(String text) {
@@ -122,38 +129,40 @@ final class MigrationCheck {
             return Optional.empty();
         }
         return Optional.of(
-                "Quorate cannot reach the peer URL %s; change it to http://HOST:PORT or https://HOST:PORT, by etcdctl member update and in that member's flags"
+                "Quorate cannot connect to peer URL %s; change it to http://HOST:PORT or https://HOST:PORT with etcdctl member update and in the member's flags"
+                        .formatted(url)
                         .formatted(url));
     }
 
-    /** What the members' own accounts show, each with the next step. */
+    /** Returns the problems that the status responses reveal, each with a remedy. */
     static List<String> findProblems(List<MemberStatus> members) {
         Set<String> problems = new LinkedHashSet<>();
         Set<String> minorVersions = new TreeSet<>();
         for (MemberStatus member : members) {
             StatusResponse status = member.status();
             if (status.getLeader() == 0) {
-                problems.add(member.name() + " has no leader; restore the majority first");
+                problems.add(member.name() + " has no leader; restore quorum first");
             }
             for (String error : status.getErrorsList()) {
                 if (error.contains("alarm")) {
                     problems.add(
                             error.strip()
-                                    + " is raised; remove its cause and run etcdctl alarm disarm");
+                                    + " is active; fix its cause and run etcdctl alarm disarm");
                 }
             }
             if (status.getDowngradeInfo().getEnabled()) {
-                problems.add("a downgrade runs; finish it or run etcdctl downgrade cancel");
+                problems.add(
+                        "a downgrade is in progress; finish it or run etcdctl downgrade cancel");
             }
-            // Ours follow whichever release the cluster has.
+            // Quorate members adapt to the cluster version.
             if (status.getVersion().equals(EtcdRelease.VERSION)) continue;
             Matcher version = VERSION_PATTERN.matcher(status.getVersion());
-            String description = member.name() + " is etcd " + status.getVersion();
+            String description = member.name() + " runs etcd " + status.getVersion();
             if (!version.matches() || !MIN_PATCH_BY_MINOR.containsKey(version.group(1))) {
                 problems.add(
                         description
-                                + "; only 3.5 to 3.7 can be joined, so bring it to one of them or"
-                                + " restore a snapshot");
+                                + "; live migration supports only 3.5 to 3.7, so move to one of"
+                                + " those versions or restore a snapshot");
                 continue;
             }
             String minor = version.group(1);
@@ -166,7 +175,7 @@ final class MigrationCheck {
         }
         if (minorVersions.size() > 1) {
             problems.add(
-                    "the members are of the releases "
+                    "members run different minor versions "
                             + minorVersions
                             + "; finish the upgrade first");
         }
@@ -174,7 +183,7 @@ final class MigrationCheck {
     }
 
     private void compareHashes(List<MemberStatus> members) {
-        String failure = "they are compacted to different revisions";
+        String failure = "members have different compact revisions";
         for (int attempt = 0; attempt < HASH_ATTEMPTS; attempt++) {
             try {
                 if (tryCompareHashes(members)) return;
@@ -183,25 +192,27 @@ final class MigrationCheck {
             }
         }
         problems.add(
-                "the keys could not be compared ("
+                "cannot compare the members' hashes ("
                         + failure
-                        + "); try again, as root and with a longer --command-timeout");
+                        + "); retry as root with a longer --command-timeout");
     }
 
-    /** False when the answers cannot be compared. */
+    /** Compares the members' KV hashes. Returns false if their compact revisions differ. */
     private boolean tryCompareHashes(List<MemberStatus> members) {
         long revision = 0;
         Set<Long> compactRevisions = new HashSet<>();
         Map<String, String> hashes = new TreeMap<>();
         for (MemberStatus member : members) {
             try (EtcdctlClient client = context.connectToMember(member.endpoint())) {
-                // After a linearizable read the member has all that the first one had.
+                // After a linearizable read, this member has applied at least the first member's
+                // revision.
                 RangeRequest probe =
                         RangeRequest.newBuilder().setKey(KeyRanges.toBytes("health")).build();
                 long memberRevision =
                         client.read(KVGrpc.getRangeMethod(), probe).getHeader().getRevision();
                 if (revision == 0) revision = memberRevision;
-                // A hash at a revision that was compacted to may be one from before the compaction.
+                // Prefer revision 0: for the compact revision, etcd may return a hash cached before
+                // the compaction.
                 var request =
                         HashKVRequest.newBuilder()
                                 .setRevision(memberRevision == revision ? 0 : revision);
@@ -222,7 +233,8 @@ final class MigrationCheck {
             println("all members have the same keys at revision " + revision);
         } else {
             problems.add(
-                    "the hashes at revision %d differ: %s; remove the member that stands alone"
+                    "hash mismatch at revision %d: %s; remove the member whose hash differs"
+                            .formatted(revision, hashes)
                             .formatted(revision, hashes));
         }
         return true;

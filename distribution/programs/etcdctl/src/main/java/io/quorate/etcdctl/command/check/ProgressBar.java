@@ -5,7 +5,7 @@ import io.quorate.cli.terminal.Terminal;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** How far a long check is, on one line of standard error that is written over. */
+/** A single-line progress bar on standard error. Thread-safe. */
 final class ProgressBar {
     private static final int WIDTH = 60;
 
@@ -15,14 +15,14 @@ final class ProgressBar {
     private long done;
     private int shownPermille = -1;
 
-    /** A bar that is full after {@code total} steps. */
+    /** Creates and draws a bar that is full after {@code total} steps. */
     ProgressBar(Terminal terminal, long total) {
         this.terminal = terminal;
         this.total = total;
         redraw();
     }
 
-    /** One step more; redraws when that can be seen. */
+    /** Advances by one step, and redraws if the change is visible. */
     synchronized void step() {
         done++;
         redraw();
@@ -51,7 +51,7 @@ final class ProgressBar {
         return done == 0 || seconds == 0 ? "? p/s" : Math.round(done / seconds) + " p/s";
     }
 
-    /** Leaves the bar's line. */
+    /** Ends the progress line. */
     synchronized void finish() {
         terminal.printErr("\n");
     }

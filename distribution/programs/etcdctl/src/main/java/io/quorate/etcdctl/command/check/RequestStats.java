@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How long calls took and how they failed; used by many threads. */
+/** Collects request latencies and errors. Thread-safe. */
 final class RequestStats {
     private final long startNanos = System.nanoTime();
     private final List<Double> latenciesSeconds = new ArrayList<>();
@@ -20,12 +20,12 @@ final class RequestStats {
     }
 
     /**
-     * What came of it.
+     * Aggregated results.
      *
-     * @param perSecond successful calls a second, over the whole time
-     * @param slowest seconds of the slowest; 0 without any
-     * @param stddev standard deviation in seconds
-     * @param failures how often each reason was given
+     * @param perSecond successful requests per second over the whole run
+     * @param slowest the maximum latency in seconds, or 0 without successful requests
+     * @param stddev the standard deviation of the latency in seconds
+     * @param failures the number of failures by error message
      */
     record Summary(
             double perSecond, double slowest, double stddev, Map<String, Integer> failures) {}

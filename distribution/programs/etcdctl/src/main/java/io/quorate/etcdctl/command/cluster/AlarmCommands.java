@@ -11,7 +11,7 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 
-/** {@code alarm list} and {@code alarm disarm} (CT-46). */
+/** The {@code alarm list} and {@code alarm disarm} commands. */
 public final class AlarmCommands {
     private AlarmCommands() {}
 
@@ -50,7 +50,7 @@ public final class AlarmCommands {
                 : alarm.getAlarm().name();
     }
 
-    /** Each alarm that is raised is disarmed by itself; the answers are put together. */
+    /** Disarms each active alarm with its own request and merges the responses. */
     private static void disarm(Invocation invocation) {
         requireNoArguments(invocation);
         CommandContext context = CommandContext.create(invocation);

@@ -10,7 +10,7 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 
-/** {@code downgrade …} (CT-58). */
+/** The {@code downgrade} commands. */
 public final class DowngradeCommands {
     private DowngradeCommands() {}
 

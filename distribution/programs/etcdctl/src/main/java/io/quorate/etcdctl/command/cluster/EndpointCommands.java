@@ -32,7 +32,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** {@code endpoint …} and {@code defrag}: what is done to each endpoint (CT-40 to CT-43, CT-47). */
+/**
+ * The {@code endpoint} commands and {@code defrag}, which operate on each endpoint individually.
+ */
 public final class EndpointCommands {
     private static final Flag CLUSTER =
             Flag.bool("cluster", "use all endpoints from the cluster member list");
@@ -80,7 +82,9 @@ public final class EndpointCommands {
                 .withPersistentFlags(CLUSTER);
     }
 
-    /** The endpoints to ask, one by one: those given, or those of all members. */
+    /**
+     * Returns the configured endpoints or, with {@code --cluster}, the client URLs of all members.
+     */
     private static List<String> endpoints(CommandContext context) {
         if (!context.flags().getBoolean("cluster")) return context.flags().getList("endpoints");
         try (EtcdctlClient cluster = context.connect()) {
@@ -120,7 +124,7 @@ public final class EndpointCommands {
         }
     }
 
-    /** A member is healthy that answers a linearizable read and has no alarm. */
+    /** Checks one member. It is healthy if it serves a linearizable read and no alarm is active. */
     private static EndpointResults.Health health(CommandContext context, String endpoint) {
         long start = System.nanoTime();
         try (EtcdctlClient member = context.connectForHealthCheck(endpoint)) {

@@ -26,7 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** {@code member …} (CT-37 to CT-39). */
+/** The {@code member} commands. */
 public final class MemberCommands {
     private static final String LIST_DESCRIPTION =
             """
@@ -121,7 +121,7 @@ public final class MemberCommands {
         return List.of(urls.split(",", -1));
     }
 
-    /** The variables that the new member is started with. */
+    /** Prints the environment variables with which the new member must be started. */
     private static void printStartupVariables(
             Terminal terminal, String name, String peerUrls, MemberAddResponse response) {
         List<String> initialCluster = new ArrayList<>();
@@ -142,7 +142,7 @@ public final class MemberCommands {
         terminal.println("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 
-    // ---- the others
+    // ---- remove, update, list, promote
 
     private static long memberId(Invocation invocation) {
         if (invocation.arguments().size() != 1) {

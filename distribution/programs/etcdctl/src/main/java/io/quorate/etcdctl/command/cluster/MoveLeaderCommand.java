@@ -11,7 +11,7 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 
-/** {@code move-leader}: the leader must be among the endpoints (CT-48). */
+/** The {@code move-leader} command. The current leader must be one of the endpoints. */
 public final class MoveLeaderCommand {
     private MoveLeaderCommand() {}
 

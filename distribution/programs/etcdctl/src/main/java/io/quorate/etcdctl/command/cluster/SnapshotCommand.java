@@ -34,8 +34,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * {@code snapshot save}: a member's store as one file (CT-44). It is written beside its place under
- * the name {@code FILE.part}, checked against its SHA-256, forced to disk and only then renamed.
+ * The {@code snapshot save} command. It downloads a member's database to {@code FILE.part},
+ * verifies the SHA-256 checksum, syncs the file and then renames it.
  */
 public final class SnapshotCommand {
     private static final String EXAMPLE =
@@ -63,7 +63,7 @@ public final class SnapshotCommand {
 
     private static final int HASH_BYTES = 32;
 
-    /** A store is a whole number of these; what is more must be the hash. */
+    /** The database size is a multiple of this, so any remainder is the checksum. */
     private static final int BLOCK_BYTES = 512;
 
     private final CommandContext context;
@@ -81,7 +81,7 @@ public final class SnapshotCommand {
         try {
             this.digest = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
+            throw new AssertionError("every Java platform supports SHA-256", e);
         }
     }
 
@@ -169,7 +169,7 @@ public final class SnapshotCommand {
     }
 
     private void download(EtcdctlClient cluster) throws IOException {
-        // Without a timeout of its own a snapshot takes the time it takes.
+        // The default command timeout does not apply to snapshots.
         Duration timeout =
                 context.flags().isSet("command-timeout") ? context.timeout() : Duration.ZERO;
         try (FileChannel channel = open()) {
@@ -236,7 +236,7 @@ public final class SnapshotCommand {
         print(clientLog("completed snapshot read; closing"));
     }
 
-    /** The last bytes so far may be the hash: they stay out of the digest. */
+    /** Updates the digest, holding back the last 32 bytes, which may be the checksum. */
     private void digest(ByteString blob) {
         ByteString pending = tail.concat(blob);
         int hashable = Math.max(0, pending.size() - HASH_BYTES);
@@ -252,9 +252,9 @@ public final class SnapshotCommand {
         }
         if (!MessageDigest.isEqual(digest.digest(), tail.toByteArray())) {
             throw failure(
-                    "the snapshot of "
+                    "sha256 checksum mismatch in the downloaded snapshot ("
                             + size
-                            + " bytes does not match its sha256 checksum; save it again");
+                            + " bytes); save it again");
         }
     }
 }

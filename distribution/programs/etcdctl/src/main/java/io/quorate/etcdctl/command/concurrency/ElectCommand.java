@@ -23,7 +23,7 @@ import io.quorate.etcdctl.util.Signals;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** {@code elect}: stands for election, or observes one (CT-51). */
+/** The {@code elect} command, which campaigns in an election or observes it. */
 public final class ElectCommand {
     private static final int TTL_SECONDS = 60;
 
@@ -80,7 +80,7 @@ public final class ElectCommand {
         contender.resign();
     }
 
-    /** Prints each leader, and each of its proposals, until it is interrupted. */
+    /** Prints each leader and its proposals until interrupted. */
     private static final class Observer {
         private final CommandContext context;
         private final EtcdctlClient cluster;
@@ -111,7 +111,7 @@ public final class ElectCommand {
             return stopped;
         }
 
-        /** The leader now, or the first that comes; empty at the end. */
+        /** Returns the current leader, waiting for one if necessary. Returns empty if stopped. */
         private Optional<RangeResponse> leader() {
             RangeRequest oldest =
                     RangeRequest.newBuilder()
@@ -161,7 +161,7 @@ public final class ElectCommand {
             return watch;
         }
 
-        /** Prints what the leader proposes until its key is gone. */
+        /** Prints the leader's proposals until its key is deleted. */
         private void follow(RangeResponse leader) {
             print(leader);
             WatchCreateRequest changes =

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** {@code lock}: holds a lock until it is interrupted, or while a command runs (CT-50). */
+/** The {@code lock} command, which holds a lock until interrupted or while a child command runs. */
 public final class LockCommand {
     private static final long DEFAULT_TTL_SECONDS = 60;
 
@@ -36,7 +36,10 @@ public final class LockCommand {
                 Flag.of("ttl", FlagType.INT, "10", "timeout for session"));
     }
 
-    /** As etcd's client, which keeps its default when it is given no time at all. */
+    /**
+     * Returns the session TTL. Like etcd's client, falls back to the default if the flag is not
+     * positive.
+     */
     private static long ttl(Invocation invocation, CommandContext context) {
         long seconds = invocation.flags().getLong("ttl");
         if (seconds > 0) return seconds;
@@ -94,7 +97,7 @@ public final class LockCommand {
         contender.release();
     }
 
-    /** Runs the command under the lock and ends with its exit code. */
+    /** Runs the command while holding the lock, and exits with its exit code. */
     private static void runLocked(LockContender contender, long revision, List<String> command) {
         Map<String, String> variables =
                 Map.of(

@@ -25,12 +25,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One that waits for its turn under a name, by the protocol of etcd's clients for locks and
- * elections: each puts a key {@code NAME/LEASE} with a lease of its own; whose key is oldest has
- * the turn; the others wait for the keys before theirs to go. A lease that ends takes its key
- * along.
+ * Competes for a lock or an election with the protocol of etcd's Go client. Each contender puts the
+ * key {@code NAME/LEASE} with its own lease. The key with the lowest create revision is the owner,
+ * and the others wait for their predecessors' keys to be deleted. An expired lease deletes its key.
  *
- * <p>Used by the command's thread, and by the one that hears signals for {@link #cancel}.
+ * <p>Confined to the command's thread, except that the signal handler calls {@link #cancel}.
  */
 final class LockContender {
     private final EtcdctlClient cluster;
@@ -48,7 +47,7 @@ final class LockContender {
         this.key = prefix.concat(KeyRanges.toBytes(Long.toHexString(lease.id())));
     }
 
-    /** Grants a lease that is kept alive from now on. */
+    /** Grants a lease, starts keeping it alive, and returns a contender that uses it. */
     static LockContender create(EtcdctlClient cluster, String name, long ttlSeconds) {
         long id =
                 cluster.write(
@@ -58,7 +57,7 @@ final class LockContender {
         return new LockContender(cluster, name, cluster.client().leases().keepAlive(id));
     }
 
-    /** Completes, in whatever way, when the lease is lost. */
+    /** Returns a future that completes, normally or exceptionally, when the lease is lost. */
     CompletableFuture<Void> leaseLost() {
         return lease.completion();
     }
@@ -68,10 +67,10 @@ final class LockContender {
     }
 
     /**
-     * Waits for the turn.
+     * Puts this contender's key and blocks until it is the owner.
      *
-     * @param value what others see
-     * @return the store's revision when the turn came; empty after {@link #cancel}
+     * @param value the value of the key
+     * @return the store revision at acquisition, or empty if {@link #cancel} was called
      */
     Optional<Long> acquire(ByteString value) {
         TxnResponse enqueued = cluster.write(KVGrpc.getTxnMethod(), enqueueTxn(value));
@@ -116,7 +115,7 @@ final class LockContender {
                 .build();
     }
 
-    /** The first of all keys under the name in the order of their creation. */
+    /** Returns a query for the first key under the prefix, sorted by create revision. */
     private RangeRequest.Builder firstByCreateRevision(RangeRequest.SortOrder order) {
         return RangeRequest.newBuilder()
                 .setKey(prefix)
@@ -126,7 +125,10 @@ final class LockContender {
                 .setLimit(1);
     }
 
-    /** Waits until no older key is left, from the youngest of them down. */
+    /**
+     * Waits until all older keys are deleted, watching the newest of them first. Returns false if
+     * canceled.
+     */
     private boolean awaitPredecessors() {
         RangeRequest predecessorQuery =
                 firstByCreateRevision(RangeRequest.SortOrder.DESCEND)
@@ -166,24 +168,24 @@ final class LockContender {
         }
     }
 
-    /** Ends a wait for the turn. */
+    /** Aborts a pending or future {@link #acquire}. */
     synchronized void cancel() {
         canceled = true;
         activeWatch.ifPresent(Watch::close);
     }
 
-    /** The own key as it is now. */
+    /** Reads this contender's key. */
     RangeResponse get() {
         return cluster.read(KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(key).build());
     }
 
-    /** Takes the own key away: the turn goes to the next. */
+    /** Deletes this contender's key, which passes ownership to the next contender. */
     void release() {
         cluster.write(
                 KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(key).build());
     }
 
-    /** As {@link #release}, but leaves a key alone that was made again after this one's. */
+    /** Like {@link #release}, but does nothing if the key has been recreated since. */
     void resign() {
         cluster.write(
                 KVGrpc.getTxnMethod(),

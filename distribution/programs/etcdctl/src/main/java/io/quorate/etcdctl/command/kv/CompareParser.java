@@ -7,15 +7,15 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.util.KeyRanges;
 
 /**
- * A transaction's condition in its text form (CT-24):
+ * Parses a transaction's comparison from its text form:
  *
  * <pre>
- *   TARGET("KEY") OP "VALUE"        mod("key1") > "0"
+ *   TARGET("KEY") OP "VALUE"        mod("key1") &gt; "0"
  *   TARGET  ver version c create m mod val value lease
- *   OP      = != < >
+ *   OP      = != &lt; &gt;
  * </pre>
  *
- * Values always stand in quotes; a lease is in hex.
+ * Values are always quoted, and lease IDs are hexadecimal.
  */
 final class CompareParser {
     private final String line;
@@ -32,9 +32,9 @@ final class CompareParser {
     }
 
     /**
-     * Reads one line.
+     * Parses one line.
      *
-     * @throws ExitException with code 3 for what is no condition
+     * @throws ExitException with code 3 if the line is not a valid comparison
      */
     static Compare parse(String line) {
         int parenthesis = line.indexOf('(');
@@ -75,7 +75,7 @@ final class CompareParser {
                         + GoFormat.quote(value));
     }
 
-    /** Takes a text in double or back quotes off the rest. */
+    /** Consumes and unquotes a double-quoted or back-quoted string. */
     private String readQuoted() {
         remaining = remaining.stripLeading();
         char quote = remaining.isEmpty() ? 0 : remaining.charAt(0);

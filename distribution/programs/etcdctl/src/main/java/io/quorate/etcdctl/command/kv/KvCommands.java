@@ -19,7 +19,7 @@ import io.quorate.etcdctl.connection.EtcdctlClient;
 
 import java.util.Optional;
 
-/** {@code get}, {@code put}, {@code del}, {@code compaction}. */
+/** The {@code get}, {@code put}, {@code del} and {@code compaction} commands. */
 public final class KvCommands {
     private static final String PUT_DESCRIPTION =
             """
@@ -98,7 +98,7 @@ public final class KvCommands {
         } else context.printer().get(response);
     }
 
-    /** Puts the parts of a streamed range together. */
+    /** Reads a range with the RangeStream RPC and merges the chunks. */
     private static RangeResponse readStreamed(
             EtcdctlClient cluster, CommandContext context, RangeRequest request) {
         RangeResponse.Builder merged = RangeResponse.newBuilder();

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Requests from the arguments and flags of {@code get}, {@code put} and {@code del}, on the command
- * line and in transactions alike (CT-19 to CT-22, CT-25).
+ * Builds requests from the arguments and flags of {@code get}, {@code put} and {@code del}, both on
+ * the command line and inside {@code txn}.
  */
 public final class KvRequests {
     static final Flag[] GET_FLAGS = {
@@ -70,12 +70,12 @@ public final class KvRequests {
     private static final String TOO_MANY_ARGUMENTS =
             "too many arguments, only accept one argument when `--prefix` or `--from-key` is set";
 
-    /** How long a range may be saved from an unmeant deletion. */
+    /** Time for the user to cancel an unintended range deletion. */
     private static final Duration RANGE_DELETE_DELAY = Duration.ofSeconds(2);
 
     private KvRequests() {}
 
-    /** What a {@code --consistency} flag says; {@code flags} must have it. */
+    /** Parses the {@code --consistency} flag, which the command must define. */
     public static boolean isSerializable(FlagValues flags) {
         String consistency = flags.getString("consistency");
         return switch (consistency) {
@@ -145,7 +145,8 @@ public final class KvRequests {
                             throw new ExitException(
                                     ExitException.BAD_FEATURE, "bad sort target " + target);
                 };
-        // Keys come in ascending order anyway: Go's client does not ask the server to sort them.
+        // Keys are already returned in ascending order, so the Go client does not request this
+        // sort.
         if (sortTarget == SortTarget.KEY && sortOrder == SortOrder.ASCEND) {
             sortOrder = SortOrder.NONE;
         }
@@ -239,7 +240,10 @@ public final class KvRequests {
                 .build();
     }
 
-    /** A second key may be meant as another key to delete, not as the end of a range. */
+    /**
+     * Warns and pauses, because the user may have meant the second argument as another key rather
+     * than a range end.
+     */
     private static void warnAboutRangeDelete(List<String> arguments, Terminal terminal) {
         terminal.printlnErr(
                 "Warning: Keys between "

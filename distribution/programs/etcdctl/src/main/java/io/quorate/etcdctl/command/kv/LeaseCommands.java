@@ -20,7 +20,7 @@ import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.connection.RpcException;
 
-/** {@code lease …} (CT-32 to CT-36). */
+/** The {@code lease} commands. */
 public final class LeaseCommands {
     private LeaseCommands() {}
 
@@ -150,7 +150,7 @@ public final class LeaseCommands {
         }
     }
 
-    /** Renews at each third of the time to live until the lease is gone. */
+    /** Renews the lease every third of its TTL until it expires or is revoked. */
     private static void keepAliveUntilExpired(
             CommandContext context, EtcdctlClient cluster, long id) {
         LeaseKeepAlive keepAlive =
@@ -162,7 +162,7 @@ public final class LeaseCommands {
                                     context.printer().keepAlive(response);
                                     context.terminal().flush();
                                 });
-        // However it ends, the lease can no longer be counted on.
+        // Whether the keep-alive ends normally or fails, the lease must be considered lost.
         keepAlive.completion().exceptionally(failure -> null).join();
         if (context.printer().isSimple()) {
             context.terminal().println("lease " + GoFormat.hex16(id) + " expired or revoked.");

@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code txn}: reads conditions, requests for when they hold, and requests for when not; an empty
- * line ends each part (CT-23 to CT-25).
+ * The {@code txn} command. It reads comparisons, success requests and failure requests from
+ * standard input; an empty line ends each section.
  */
 public final class TxnCommand {
     private static final String DESCRIPTION =
@@ -54,7 +54,7 @@ public final class TxnCommand {
     private final Terminal terminal;
     private final boolean interactive;
 
-    /** Where the line that is read just now leaves its request. */
+    /** The request parsed from the current line. */
     private Optional<RequestOp> parsedRequest = Optional.empty();
 
     TxnCommand(Terminal terminal, boolean interactive) {
@@ -130,7 +130,10 @@ public final class TxnCommand {
         }
     }
 
-    /** The commands of a transaction: they leave a request instead of making a call. */
+    /**
+     * Returns a program whose {@code put}, {@code get} and {@code del} commands capture their
+     * request instead of sending it.
+     */
     private Program requestParser() {
         Command put =
                 Command.leaf(

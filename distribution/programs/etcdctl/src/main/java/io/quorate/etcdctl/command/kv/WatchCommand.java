@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** {@code watch}, with one watch or, interactively, with many (CT-27 to CT-31). */
+/** The {@code watch} command, with a single watch or, in interactive mode, several. */
 public final class WatchCommand {
     private static final Flag[] FLAGS = {
         Flag.bool("interactive", "Interactive mode").withShorthand("i"),
@@ -95,7 +95,8 @@ public final class WatchCommand {
 
     private static void runInteractive(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
-        // Not closed: the end of the input ends the process, and no watch needs to hear of it.
+        // Not closed: the process exits at the end of the input, so the watches need not be
+        // canceled.
         EtcdctlClient cluster = context.connectForWatch();
         WatchCommand command = new WatchCommand(context, cluster, invocation.environment());
         while (true) command.handleLine(readLine(invocation));
@@ -144,7 +145,8 @@ public final class WatchCommand {
                     WatchSpec.parse(
                             watchArgs, FlagValues.parse(List.of(FLAGS), watchArgs), environment);
             WatchCreateRequest request = spec.request();
-            // Made here, so that a progress request behind this line finds the watch.
+            // Create the watch synchronously, so that a progress request on the next line includes
+            // it.
             Optional<Watch> opened = open(request);
             opened.ifPresent(open -> Thread.ofVirtual().start(() -> printInBackground(spec, open)));
         } catch (UsageException e) {
@@ -158,7 +160,8 @@ public final class WatchCommand {
         try {
             print(spec, watch);
         } catch (ExitException exit) {
-            // Of a watch beside the reader's thread, a failed command ends the whole tool.
+            // A failed child command must exit the whole process, although this is not the main
+            // thread.
             context.terminal().flush();
             Runtime.getRuntime().halt(exit.code());
         }
@@ -171,7 +174,7 @@ public final class WatchCommand {
         if (watch.isPresent()) print(spec, watch.get());
     }
 
-    /** Empty when the server refused it, which is told. */
+    /** Creates a watch. If the server rejects it, prints the error and returns empty. */
     private Optional<Watch> open(WatchCreateRequest request) {
         try {
             Watch watch = cluster.client().watch(request);
@@ -226,7 +229,7 @@ public final class WatchCommand {
         }
     }
 
-    /** What Go's client keeps of an answer: the watch's id is its own affair. */
+    /** Clears the fields that the Go client does not expose: the watch ID and the fragment flag. */
     private static WatchResponse withoutInternalFields(WatchResponse response) {
         return response.toBuilder().clearWatchId().clearFragment().build();
     }

@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What to watch, and the command to run for each event: {@code watch [flags] key [end] [-- command
- * …]}, or the keys from {@code ETCDCTL_WATCH_KEY} and {@code ETCDCTL_WATCH_RANGE_END} (CT-27 to
- * CT-30).
+ * The keys to watch and the command to run for each event, parsed from {@code watch [flags] key
+ * [end] [-- command ...]}. The keys may also come from {@code ETCDCTL_WATCH_KEY} and {@code
+ * ETCDCTL_WATCH_RANGE_END}.
  *
- * @param keys one or two
- * @param command empty for none
+ * @param keys the key and an optional range end
+ * @param command the command and its arguments, or empty
  */
 record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
     private static final String BAD_ARGUMENT_COUNT = "bad number of arguments";
     private static final String SEPARATOR = "--";
 
-    /** Words that name nothing to watch. */
+    /** Thrown when the arguments do not describe a valid key range. */
     static final class InvalidWatchException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -30,10 +30,10 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
     }
 
     /**
-     * Reads the words behind {@code watch}.
+     * Parses the arguments after {@code watch}.
      *
-     * @param flags what they say, with all that is no flag as arguments
-     * @throws ExitException with code 128 where the words are no watch at all
+     * @param flags the same arguments, parsed into flags and positional arguments
+     * @throws ExitException with code 128 if the arguments are malformed
      */
     static WatchSpec parse(List<String> args, FlagValues flags, Map<String, String> environment) {
         String key = environment.getOrDefault("ETCDCTL_WATCH_KEY", "");

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Commands that older releases of etcdctl had for data directories. {@code etcdutl} does their
- * work, for it knows the storage plugins, which no client needs.
+ * The data directory commands of older etcdctl releases. They delegate to {@code etcdutl}, so that
+ * the client does not have to load storage plugins.
  */
 public final class DataDirCommand {
     private static final String DATA_DIR = "data-dir";
@@ -22,7 +22,7 @@ public final class DataDirCommand {
 
     private DataDirCommand() {}
 
-    /** {@code migrate} (CT-61), which etcd's help has no longer, and so ours has not. */
+    /** Returns the {@code migrate} command. The help does not list it, as etcd's no longer does. */
     public static Command migrate() {
         return Command.leaf(
                 "migrate",
@@ -35,10 +35,10 @@ public final class DataDirCommand {
     }
 
     /**
-     * Runs a command of {@code etcdutl} with the flags that were given to this one, and ends with
-     * its exit code.
+     * Runs an {@code etcdutl} command with the flags of this invocation, and exits with its exit
+     * code.
      *
-     * @param required flags without which there is nothing to do
+     * @param required the flags that must be set
      */
     public static void delegate(Invocation invocation, List<String> required, String... command) {
         for (String flag : required) {
@@ -66,7 +66,10 @@ public final class DataDirCommand {
         }
     }
 
-    /** {@code bin/etcdctl} says where it is. */
+    /**
+     * Locates {@code etcdutl} through the {@code quorate.home} property, which {@code bin/etcdctl}
+     * sets.
+     */
     private static String etcdutlPath() {
         String home = System.getProperty("quorate.home");
         return home == null ? "etcdutl" : Path.of(home, "bin", "etcdutl").toString();

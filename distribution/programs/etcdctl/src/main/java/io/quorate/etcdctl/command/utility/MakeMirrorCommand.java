@@ -35,8 +35,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * {@code make-mirror}: copies keys to another cluster and follows their changes, one transaction
- * for each revision (CT-49).
+ * The {@code make-mirror} command, which copies keys to another cluster and then replicates their
+ * changes with one transaction per revision.
  */
 public final class MakeMirrorCommand {
     private static final int BATCH_KEYS = 1000;
@@ -145,7 +145,7 @@ public final class MakeMirrorCommand {
         }
     }
 
-    /** Prints how many changes were made, now and then, until the process ends. */
+    /** Periodically prints the number of mirrored changes until the process exits. */
     private void startProgressReports(Terminal terminal) {
         Thread.ofVirtual()
                 .start(() -> {
@@ -162,9 +162,9 @@ public final class MakeMirrorCommand {
     }
 
     /**
-     * Copies and follows.
+     * Mirrors changes until the watch ends.
      *
-     * @param afterRevision the revision whose successors are wanted; 0 to copy all keys first
+     * @param afterRevision the revision after which to start, or 0 to copy all keys first
      */
     private void run(long afterRevision) {
         long revision = afterRevision == 0 ? copyAll() : afterRevision;
@@ -195,7 +195,7 @@ public final class MakeMirrorCommand {
         return prefix.isEmpty() ? KeyRanges.ZERO : KeyRanges.prefixEnd(prefix);
     }
 
-    /** Copies the keys as they are at one revision, which it returns. */
+    /** Copies all keys as of one revision and returns that revision. */
     private long copyAll() {
         RangeRequest probe = RangeRequest.newBuilder().setKey(rangeStart()).setLimit(1).build();
         long revision = source.read(KVGrpc.getRangeMethod(), probe).getHeader().getRevision();
@@ -226,7 +226,10 @@ public final class MakeMirrorCommand {
         return destinationPrefix.concat(key.substring(prefix.size()));
     }
 
-    /** An answer may hold several revisions, and a revision more than a transaction may. */
+    /**
+     * Applies a watch response. It may span several revisions, and one revision may exceed {@code
+     * --max-txn-ops}.
+     */
     private void applyEvents(WatchResponse response) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         long revision = 0;

@@ -10,7 +10,7 @@ import io.quorate.etcdctl.connection.GlobalFlags;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code version}, {@code options}, {@code completion} (CT-59, CT-60). */
+/** The {@code version}, {@code options} and {@code completion} commands. */
 public final class UtilityCommands {
     private static final String VERSION = EtcdRelease.VERSION;
     private static final String API_VERSION = VERSION.substring(0, VERSION.lastIndexOf('.'));

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What the check makes of the members' accounts. MixedLifeTest runs it at a live cluster. */
+/**
+ * Tests the evaluation of status responses. The mixed-cluster end-to-end test runs the command
+ * against a live cluster.
+ */
 final class MigrationCheckTest {
     @Test
     void quorateWithOneSupportedEtcdVersionPasses() {
@@ -27,7 +30,7 @@ final class MigrationCheckTest {
         assertSingleProblem("only 3.5 to 3.7", status("3.4.23"));
         assertSingleProblem("only 3.5 to 3.7", status("3.8.0-alpha.0"));
         assertSingleProblem("finish the upgrade", status("3.5.37"), status("3.6.17"));
-        assertSingleProblem("restore the majority", status("3.6.17").setLeader(0));
+        assertSingleProblem("restore quorum", status("3.6.17").setLeader(0));
         assertSingleProblem(
                 "alarm disarm", status("3.6.17").addErrors("memberID:1 alarm:NOSPACE "));
         assertSingleProblem(

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 
-/** The grammar of transactions and interactive lines. */
+/** Tests the syntax of transactions and interactive input lines. */
 final class TxnSyntaxTest {
     @ParameterizedTest
     @Tag("CT-24")

@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * One client that appends to lists over several keys: it reads them in one transaction and writes
- * them in another, on condition that none has changed. Seen from outside, the two are one
+ * Appends to lists stored in several keys and records the history. It reads the lists in one
+ * transaction and writes them in another, conditional on no change, so the pair is logically one
  * transaction.
  */
 public final class ListClient {

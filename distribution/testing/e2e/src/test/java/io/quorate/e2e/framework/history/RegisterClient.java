@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
-/** One client that reads, writes, and compares and sets registers, and notes what it saw. */
+/**
+ * Reads, writes and compare-and-swaps registers, and records the history for the linearizability
+ * checker.
+ */
 public final class RegisterClient {
     public static final int KEYS = 4;
 
@@ -32,7 +35,7 @@ public final class RegisterClient {
     private final Client client;
     private final Random random;
     private final Map<String, List<Operation<Input, Output>>> histories = new HashMap<>();
-    // What it last saw or wrote, as the expectation of the next swap.
+    // The last value read or written per key, which the next compare-and-swap expects.
     private final Map<String, String> lastSeen = new HashMap<>();
     private int valueCounter;
 
@@ -54,7 +57,7 @@ public final class RegisterClient {
         try {
             output = execute(key, input);
         } catch (StatusRuntimeException outcomeUnknown) {
-            // Nobody knows what became of it.
+            // Recorded with an unknown outcome.
         }
         record(key, new Operation<>(clientId, input, output, invokedNanos, System.nanoTime()));
         if (output != null) {
@@ -66,7 +69,7 @@ public final class RegisterClient {
         return "r/" + register;
     }
 
-    /** Reads a key and fails when there is no answer. */
+    /** Reads a key and records the result. Throws if the request fails. */
     public Output read(String key) {
         long invokedNanos = System.nanoTime();
         Output output = execute(key, new RegisterModel.Read());
@@ -97,7 +100,7 @@ public final class RegisterClient {
 
     private static String writtenValue(Input input) {
         return switch (input) {
-            case RegisterModel.Read read -> throw new AssertionError("a read wrote");
+            case RegisterModel.Read read -> throw new AssertionError("a read cannot write");
             case RegisterModel.Write(String value) -> value;
             case RegisterModel.CompareAndSwap(String expected, String value) -> value;
         };

@@ -21,7 +21,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Watches all keys from the first revision on, over whatever happens to the member it asks. */
+/**
+ * Watches all keys from revision 1, resumes across member failures, and records what it receives.
+ */
 public final class WatchClient implements Runnable {
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
     private static final Request SPEC = new Request(key -> true, 1, true, true, true);
@@ -31,7 +33,9 @@ public final class WatchClient implements Runnable {
     private final List<Response> received = new ArrayList<>();
 
     /**
-     * @param lastKey ends the watch when it is written
+     * Creates the watch.
+     *
+     * @param lastKey the key whose event ends the watch
      */
     public WatchClient(Client client, String lastKey) {
         this.lastKey = lastKey;
@@ -69,12 +73,12 @@ public final class WatchClient implements Runnable {
         watch.close();
     }
 
-    /** Ends it before its time. */
+    /** Ends the watch early. */
     void close() {
         watch.close();
     }
 
-    /** An event as {@link WatchValidator} judges it. */
+    /** Converts an event to the form that {@link WatchValidator} checks. */
     public static ObservedEvent toObservedEvent(Event event) {
         KeyValue kv = event.getKv();
         boolean delete = event.getType() == Event.EventType.DELETE;
@@ -87,7 +91,7 @@ public final class WatchClient implements Runnable {
                 event.hasPrevKv() ? event.getPrevKv().getValue().toStringUtf8() : null);
     }
 
-    /** The revisions as this watch saw them. */
+    /** Returns the changes that this watch received, by revision. */
     public Map<Long, List<Change>> changes() {
         Map<Long, List<Change>> changes = new TreeMap<>();
         for (Response item : received) {
@@ -101,7 +105,7 @@ public final class WatchClient implements Runnable {
         return changes;
     }
 
-    /** What is wrong with it, if these are the revisions. */
+    /** Returns the violations of the watch guarantees, given the true history. */
     public List<String> violations(Map<Long, List<Change>> changes) {
         WatchValidator validator = new WatchValidator();
         long done = 0;

@@ -11,15 +11,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The member as its front ends see it. All parts are thread-safe and belong to the server.
+ * The server facilities available to an HTTP extension. All are thread-safe and owned by the
+ * server.
  *
- * @param policies is to be told of calls, and limits them
- * @param v3Gateway makes a JSON gateway to the v3 API, whether or not clients have one; its calls
- *     are checked, audited and limited as all others, and their user is that of the token, never
- *     that of a certificate
- * @param bcryptCost of passwords that are set
- * @param certificateUser the user that a client's certificate names; empty where it names none
- * @param serverInfo looks up how the member is set up
+ * @param policies the audit trail and rate limits to apply to requests
+ * @param v3Gateway creates a JSON gateway to the v3 API, even if the public gateway is disabled.
+ *     Its requests are authorized, audited and rate-limited like all others, and are authenticated
+ *     only by token, never by certificate
+ * @param bcryptCost the cost factor for new password hashes
+ * @param certificateUser maps a client certificate to a user name, if it identifies one
+ * @param serverInfo describes the member's configuration
  */
 public record ExtensionHost(
         Node node,

@@ -3,24 +3,26 @@ package io.quorate.engine.service.extension;
 import io.quorate.api.http.HttpHandler;
 
 /**
- * Plain HTTP that a member serves on its client addresses if the jars are there. The server finds
- * front ends by {@link java.util.ServiceLoader} among its own modules.
+ * An optional HTTP API that a member serves on its client URLs if the module is installed. The
+ * server discovers extensions among its own modules with {@link java.util.ServiceLoader}.
  *
- * <p>This is no SPI for vendors: a front end sees the engine, so it is built with the release that
- * it runs in.
+ * <p>This is not a public SPI: an extension has access to engine internals and must be built with
+ * the release that runs it.
  */
 public interface HttpExtension {
-    /** The word in its flag and in its path: {@code --enable-NAME}, {@code /NAME}. */
+    /** Returns the name used in the flag {@code --enable-NAME} and the path {@code /NAME}. */
     String name();
 
     /**
-     * Opens it for a member that starts. It should cost nothing before its first request. It is
-     * never closed, so a thread that it starts must end with the request that it works for.
+     * Creates the request handler when a member starts. Expensive initialization should be deferred
+     * to the first request. The handler is never closed, so any thread that it starts must end with
+     * its request.
      */
     HttpHandler open(ExtensionHost host);
 
     /**
-     * Whether pages of the origins in {@code --cors} may call it; otherwise no other origin may.
+     * Returns whether the origins listed in {@code --cors} may call this extension. If false, only
+     * same-origin requests are allowed.
      */
     boolean allowsCors();
 }

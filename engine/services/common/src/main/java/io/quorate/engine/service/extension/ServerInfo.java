@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How a member is set up. It holds no secrets.
+ * Describes the configuration of a member. Contains no secrets.
  *
- * @param quotaBytes of the state; negative for no quota
- * @param hostNames by which the configuration says that clients reach the member, without ports
- * @param plugins all that are installed
- * @param changedFlags the values that differ from their default, by the name of the flag
+ * @param quotaBytes the storage quota; negative if there is none
+ * @param hostNames the configured host names by which clients reach the member, without ports
+ * @param plugins all installed plugins
+ * @param changedFlags the non-default flag values, by flag name
  */
 public record ServerInfo(
         Path dataDir,
@@ -19,6 +19,6 @@ public record ServerInfo(
         Set<String> hostNames,
         List<Plugin> plugins,
         Map<String, String> changedFlags) {
-    /** A plugin as {@code etcd plugins} lists it. */
+    /** A plugin, as listed by {@code etcd plugins}. */
     public record Plugin(String name, String kind, String version, String description) {}
 }

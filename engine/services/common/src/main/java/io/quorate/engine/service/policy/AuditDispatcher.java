@@ -17,7 +17,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Brings the records of calls to one listener, in a thread of its own. */
+/**
+ * Delivers audit records to one listener in batches, on a dedicated thread. The queue is bounded;
+ * overflowing records are dropped and counted.
+ */
 final class AuditDispatcher implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.policy");
 
@@ -26,7 +29,7 @@ final class AuditDispatcher implements AutoCloseable {
     static final int MAX_BATCH_SIZE = 1_000;
     private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
-    /** Behind the last record. */
+    /** Sentinel that ends the dispatcher thread. */
     private static final AuditRecord END =
             new AuditRecord(Instant.EPOCH, "", "", "", "", List.of(), 0, 0, "", "");
 
@@ -38,7 +41,7 @@ final class AuditDispatcher implements AutoCloseable {
     private final Counter droppedTotal;
     private final Thread thread;
 
-    /** Of the last batch; touched by the thread alone. */
+    /** Confined to the dispatcher thread. */
     private boolean lastBatchFailed;
 
     AuditDispatcher(String name, AuditListener listener, MetricRegistry metrics) {
@@ -47,13 +50,13 @@ final class AuditDispatcher implements AutoCloseable {
         this.droppedTotal =
                 metrics.counter(
                         "quorate_audit_left_out_total",
-                        "The total number of calls that an audit listener was not told of.",
+                        "The total number of audit records that were not delivered to a listener.",
                         "listener",
                         name);
         this.thread = Thread.ofPlatform().daemon().name("audit-" + name).start(this::run);
     }
 
-    /** Never waits. */
+    /** Enqueues a record, or drops it if the queue is full. Never blocks. */
     void add(AuditRecord record) {
         long chars = chars(record);
         if (queuedChars.addAndGet(chars) <= MAX_QUEUED_CHARS && queue.offer(record)) return;
@@ -61,7 +64,7 @@ final class AuditDispatcher implements AutoCloseable {
         recordDropped(1);
     }
 
-    /** The length of those texts that a client can make long. */
+    /** Returns the total length of the fields whose size a client controls. */
     private static long chars(AuditRecord record) {
         long chars = record.method().length() + record.error().length();
         for (AuditRecord.Target target : record.targets()) {
@@ -82,7 +85,7 @@ final class AuditDispatcher implements AutoCloseable {
                 List<AuditRecord> batch = new ArrayList<>();
                 batch.add(queue.take());
                 queue.drainTo(batch, MAX_BATCH_SIZE - 1);
-                // Calls that are cut by the stop may end behind it.
+                // Requests aborted by the shutdown may be enqueued after the sentinel.
                 ended = batch.removeIf(record -> record == END);
                 queuedChars.addAndGet(-batch.stream().mapToLong(AuditDispatcher::chars).sum());
                 if (!batch.isEmpty()) deliver(batch);
@@ -91,12 +94,15 @@ final class AuditDispatcher implements AutoCloseable {
         } catch (Throwable e) {
             LOG.log(
                     WARNING,
-                    "an audit listener did not close well",
+                    "failed to close audit listener",
                     LogFields.of("listener", name, "error", e.toString()));
         }
     }
 
-    /** Whatever a listener throws is its own affair: the next batch may fare better. */
+    /**
+     * Delivers a batch. If the listener throws, the batch counts as dropped and delivery continues
+     * with the next.
+     */
     private void deliver(List<AuditRecord> batch) {
         long droppedBefore = dropped.getAndSet(0);
         try {
@@ -108,7 +114,7 @@ final class AuditDispatcher implements AutoCloseable {
             if (!lastBatchFailed) {
                 LOG.log(
                         WARNING,
-                        "calls are missing in the audit log",
+                        "audit listener failed; dropping audit records",
                         LogFields.of("listener", name, "error", e.toString()));
             }
             lastBatchFailed = true;
@@ -124,7 +130,7 @@ final class AuditDispatcher implements AutoCloseable {
             if (drained) return;
             LOG.log(
                     WARNING,
-                    "an audit listener is too slow; it was not told all",
+                    "timed out waiting for audit listener; queued audit records were not delivered",
                     LogFields.of("listener", name, "calls", queue.size()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Gathers what a call is about, and not too much of it. For one thread. */
+/**
+ * Collects the keys, users and other objects that a request refers to, for its audit record. Keeps
+ * at most 32 targets and truncates long ones. Not thread-safe.
+ */
 public final class AuditTargets {
     private static final int MAX_TARGETS = 32;
     private static final int MAX_KEY_BYTES = 256;
@@ -16,15 +19,15 @@ public final class AuditTargets {
     private final List<Target> targets = new ArrayList<>(1);
     private int omitted;
 
-    /** A key. */
+    /** Adds a key. */
     public AuditTargets key(byte[] key) {
         return keys(key, new byte[0]);
     }
 
     /**
-     * A range of keys.
+     * Adds a key range.
      *
-     * @param end the first key behind it; empty for the single key
+     * @param end the exclusive end of the range; empty for a single key
      */
     public AuditTargets keys(byte[] key, byte[] end) {
         if (omitIfFull()) return this;
@@ -32,14 +35,14 @@ public final class AuditTargets {
         return this;
     }
 
-    /** Anything else: a user, a role. */
+    /** Adds a target other than a key, such as a user or a role. */
     public AuditTargets add(String kind, String name) {
         if (omitIfFull()) return this;
         targets.add(new Target(kind, truncate(name)));
         return this;
     }
 
-    /** A text that a client has chosen, no longer than a key may be here. */
+    /** Truncates a client-supplied string to 256 code points, the same length as keys. */
     public static String truncate(String text) {
         if (text.codePointCount(0, text.length()) <= MAX_KEY_BYTES) return text;
         return text.substring(0, text.offsetByCodePoints(0, MAX_KEY_BYTES)) + "...";
@@ -60,12 +63,12 @@ public final class AuditTargets {
                 + (truncated ? "..." : "");
     }
 
-    /** What was added, as far as there was room. */
+    /** Returns the targets that were kept. */
     public List<Target> list() {
         return targets;
     }
 
-    /** How many there was no room for. */
+    /** Returns the number of targets that were omitted because of the limit. */
     public int omitted() {
         return omitted;
     }

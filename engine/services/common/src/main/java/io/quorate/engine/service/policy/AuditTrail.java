@@ -9,17 +9,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Takes the records of calls from their threads, which never wait for it, and tells them to the
- * listeners. Any thread.
+ * Passes audit records from request threads to the listeners without blocking the requests.
+ * Thread-safe.
  */
 public final class AuditTrail implements AutoCloseable {
     private final boolean auditAll;
     private final List<AuditDispatcher> dispatchers = new ArrayList<>();
 
     /**
-     * @param auditAll whether every call is wanted; else those that change something, and the
-     *     refused
-     * @param listeners by names for the log; they are closed with the trail
+     * Starts one dispatcher thread per listener.
+     *
+     * @param auditAll whether to audit all requests, rather than only writes and denied requests
+     * @param listeners the listeners, by the name used in logs and metrics; closed by {@link
+     *     #close}
      */
     public AuditTrail(
             boolean auditAll, Map<String, AuditListener> listeners, MetricRegistry metrics) {
@@ -29,21 +31,24 @@ public final class AuditTrail implements AutoCloseable {
     }
 
     /**
-     * Whether a call is to be told.
+     * Returns whether a request must be audited.
      *
-     * @param isWrite whether it changes something, or would if it were done
-     * @param denied whether its client was not known, or has no right to it
+     * @param isWrite whether the request modifies state, or would have if it had succeeded
+     * @param denied whether authentication or authorization failed
      */
     public boolean shouldAudit(boolean isWrite, boolean denied) {
         return auditAll || isWrite || denied;
     }
 
-    /** A call has ended that {@linkplain #shouldAudit is wanted}. */
+    /**
+     * Enqueues the record of a completed request for which {@link #shouldAudit} returned true.
+     * Never blocks.
+     */
     public void add(AuditRecord record) {
         for (AuditDispatcher dispatcher : dispatchers) dispatcher.add(record);
     }
 
-    /** Tells what waits, and closes the listeners; each may take five seconds. */
+    /** Delivers the queued records and closes the listeners, allowing each five seconds. */
     @Override
     public void close() {
         for (AuditDispatcher dispatcher : dispatchers) dispatcher.close();

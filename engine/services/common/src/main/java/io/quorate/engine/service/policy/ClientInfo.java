@@ -2,6 +2,8 @@ package io.quorate.engine.service.policy;
 
 import io.quorate.api.tls.x509.CommonName;
 
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.cert.Certificate;
@@ -9,17 +11,20 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * Where a call comes from, as the audit log tells it.
+ * The client of a request, as recorded in the audit log.
  *
- * @param address and port; empty for a socket of the file system
- * @param certificate the common name in its certificate; empty for none
+ * @param address the IP address and port; empty for a Unix domain socket
+ * @param certificate the common name of the client certificate; empty if there is none
  */
 public record ClientInfo(String address, String certificate) {
     /**
-     * @param address of the connection's other end
-     * @param chain the certificates that it has shown, its own first
+     * Describes the client of a connection.
+     *
+     * @param address the remote address
+     * @param chain the client's certificate chain, leaf first
      */
-    public static ClientInfo of(SocketAddress address, List<Certificate> chain) {
+    public static ClientInfo of(
+            @Nullable SocketAddress address, @Nullable List<Certificate> chain) {
         String name =
                 chain != null && chain.getFirst() instanceof X509Certificate leaf
                         ? CommonName.of(leaf).orElse("")

@@ -14,20 +14,20 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * The audit log as a file: a line of JSON for each call. It is written, not forced: a call that
- * ended is in the page cache a moment later.
+ * Writes the audit log to a rotating file, one JSON line per request. The file is not synced: a
+ * record reaches the page cache shortly after its request completes.
  */
 public final class FileAuditListener implements AuditListener {
     private final RotatingFile file;
     private final InstantSource clock;
 
-    /** Whether a failure may have left a part of a line at the end. */
+    /** Whether a failed write may have left an incomplete line at the end of the file. */
     private boolean partialLine;
 
     /**
-     * Opens the file, or begins it; lines are appended.
+     * Opens the file for appending, creating it if necessary.
      *
-     * @throws IOException when it cannot be written
+     * @throws IOException if the file is not writable
      */
     public FileAuditListener(Path path, RotatingFile.RotationConfig rules, InstantSource clock)
             throws IOException {
@@ -51,7 +51,7 @@ public final class FileAuditListener implements AuditListener {
         partialLine = false;
     }
 
-    /** A gap is told where it is. */
+    /** Returns the line that marks a gap of dropped records at this position. */
     private String gapRecord(long dropped) {
         return JsonWriter.plain()
                 .beginObject()

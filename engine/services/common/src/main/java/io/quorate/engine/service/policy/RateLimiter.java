@@ -1,26 +1,28 @@
 package io.quorate.engine.service.policy;
 
 /**
- * So much a second, in the long run. Whatever is taken moves the time forward until which all is
- * paid for; a call that comes when that is far ahead waits, or goes away. A large piece is let
- * through like a small one, and what follows waits longer. Not thread-safe.
+ * A rate limiter (generic cell rate algorithm, GCRA) with a 100 ms burst. Each consumed unit
+ * advances a theoretical arrival time, and a request must wait while that time is more than the
+ * burst ahead. An oversized request is admitted and delays later requests. Not thread-safe.
  */
 final class RateLimiter {
-    /** What may come at once after a rest, in time. */
+    /** The burst allowed after an idle period, as time at the configured rate. */
     static final long BURST_NANOS = 100_000_000;
 
     private final double nanosPerUnit;
     private long theoreticalArrivalNanos;
 
     /**
-     * @param now in nanoseconds, by the clock of all calls here
+     * Creates a rate limiter.
+     *
+     * @param now the current time in nanoseconds, from the clock used for all later calls
      */
     RateLimiter(long perSecond, long now) {
         this.nanosPerUnit = 1e9 / perSecond;
         this.theoreticalArrivalNanos = now;
     }
 
-    /** How long to wait before the next piece may come; 0 for not at all. */
+    /** Returns how long the next request must wait; 0 if it can proceed immediately. */
     long delayNanos(long now) {
         return Math.max(0, theoreticalArrivalNanos - BURST_NANOS - now);
     }

@@ -9,13 +9,13 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How much some clients may do together.
+ * A rate and concurrency limit, shared by all requests in its scope.
  *
- * @param parseScope of them
- * @param name of the user or the role, or the prefix; empty for {@link Scope#ALL}
- * @param requestsPerSecond a second; 0 for any number
- * @param bytesPerSecond a second, of requests and answers; 0 for any number
- * @param maxConcurrent calls under way at a time; 0 for any number
+ * @param scope the requests to which the limit applies
+ * @param name the user name, role name or key prefix; empty for {@link Scope#ALL}
+ * @param requestsPerSecond the request rate; 0 for unlimited
+ * @param bytesPerSecond the combined rate of request and response bytes; 0 for unlimited
+ * @param maxConcurrent the maximum number of in-flight requests; 0 for unlimited
  */
 public record RequestLimit(
         Scope parseScope,
@@ -23,30 +23,31 @@ public record RequestLimit(
         long requestsPerSecond,
         long bytesPerSecond,
         int maxConcurrent) {
-    /** A user's name that stands for each user by itself. */
+    /** The user name that gives each user a separate limit. */
     public static final String EACH_USER = "*";
 
-    /** What a limit is about, in the order in which calls pass them. */
+    /** The scope of a limit, in the order in which limits are applied. */
     public enum Scope {
-        /** Calls of a user. */
+        /** Requests of one user. */
         USER,
-        /** Calls of all users who have a role. */
+        /** Requests of all users who have a role. */
         ROLE,
-        /** Calls about keys that begin alike. */
+        /** Requests for keys with a prefix. */
         PREFIX,
-        /** All calls. */
+        /** All requests. */
         ALL
     }
 
     private static final String SYNTAX =
-            "a limit is written like user:alice calls=100 bytes=4MiB open=10, or with role:NAME,"
-                    + " prefix:KEYS or all in front";
+            "expected a scope (user:NAME, role:NAME, prefix:KEY_PREFIX or all) followed by limits,"
+                    + " for example user:alice calls=100 bytes=4MiB open=10";
 
     /**
-     * Reads a text such as {@code prefix:/jobs/ calls=100 bytes=4MiB open=10}. Blanks, commas and
-     * other characters of a name may be written {@code %20}, {@code %2C}.
+     * Parses a limit such as {@code prefix:/jobs/ calls=100 bytes=4MiB open=10}. Spaces, commas and
+     * other characters in a name can be percent-encoded ({@code %20}, {@code %2C}).
      *
-     * @throws IllegalArgumentException with words for the operator
+     * @throws IllegalArgumentException if the syntax is invalid; the message is meant for the
+     *     operator
      */
     public static RequestLimit parse(String text) {
         String[] tokens = text.strip().split("\\s+");
@@ -92,7 +93,7 @@ public record RequestLimit(
         return new IllegalArgumentException("invalid limit \"" + text + "\": " + SYNTAX);
     }
 
-    /** As messages and metrics call it: {@code user:alice}. */
+    /** Returns the label used in messages and metrics, such as {@code user:alice}. */
     String label() {
         String keyword = parseScope.name().toLowerCase(Locale.ROOT);
         return parseScope == Scope.ALL ? keyword : keyword + ":" + name;

@@ -4,6 +4,8 @@ import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.policy.RequestLimit.Scope;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,16 +21,15 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Holds calls back that are more than their clients may make, so that the others have their share.
- * A call that is over a limit waits a little; when that does not help it is to be refused. Any
- * thread that may wait.
+ * Enforces rate and concurrency limits, so that one client cannot starve the others. A request over
+ * a limit is delayed for up to {@link #MAX_WAIT} and then rejected. Thread-safe; {@link #acquire}
+ * may block.
  *
- * <p>A call passes its limits one after the other, from the narrowest to the widest. So while it
- * waits at the limit of its user, and when it is refused there, it has taken nothing of what it
- * shares with others.
+ * <p>Limits are applied from the narrowest scope to the widest. A request that is delayed or
+ * rejected by its user's limit has therefore not consumed any shared capacity.
  */
 public final class RequestLimiter {
-    /** How long a call waits at most for its limits to let it through. */
+    /** The maximum time for which a request is delayed before it is rejected. */
     public static final Duration MAX_WAIT = Duration.ofMillis(500);
 
     private static final Comparator<RequestLimit> NARROWEST_FIRST =
@@ -37,34 +38,37 @@ public final class RequestLimiter {
 
     private final List<LimitState> limits;
 
-    /** Users with a limit of their own, whom that for each user does not concern. */
+    /** Users with a limit of their own, who are exempt from the {@code user:*} limit. */
     private final Set<String> usersWithOwnLimit;
 
     private final Duration maxWait;
     private final LongSupplier nanoClock;
     private final Sleeper sleeper;
 
-    /** How a call waits. */
+    /** Blocks a delayed request; replaced in tests. */
     @FunctionalInterface
     interface Sleeper {
         void sleep(long nanos) throws InterruptedException;
     }
 
-    /** What a call is measured by. Asked for by its own thread, and only what a limit is about. */
+    /**
+     * The properties of a request that limits depend on. Called on the request's thread, and only
+     * when a limit needs the value.
+     */
     public interface RequestInfo {
-        /** The name of its user; empty for nobody. */
+        /** Returns the user name, or an empty string for an anonymous request. */
         String user();
 
-        /** Whether that user has a role. */
+        /** Returns whether the user has a role. */
         boolean hasRole(String role);
 
-        /** Whether one of its keys, or ranges of keys, begins with some bytes. */
+        /** Returns whether any key or range start of the request has the given prefix. */
         boolean touchesPrefix(byte[] prefix);
 
-        /** The size of the request. */
+        /** Returns the size of the request in bytes. */
         long bytes();
 
-        /** Whether it goes before others on a busy member: the limit of all does not hold it. */
+        /** Returns whether the request is exempt from the global ({@code all}) limit. */
         default boolean hasPriority() {
             return false;
         }
@@ -96,9 +100,10 @@ public final class RequestLimiter {
     }
 
     /**
-     * Lets a call begin, perhaps after a wait.
+     * Admits a request, blocking if it exceeds a limit.
      *
-     * @return what is to be ended with the call; empty when it is refused
+     * @return a permit to close when the request completes, or empty if the request is rejected or
+     *     the thread is interrupted
      */
     public Optional<Permit> acquire(RequestInfo request) {
         List<Bucket> buckets = new ArrayList<>(2);
@@ -131,7 +136,7 @@ public final class RequestLimiter {
         return Optional.empty();
     }
 
-    /** A call that is under way. */
+    /** The permit of an in-flight request. */
     public final class Permit implements AutoCloseable {
         private final List<Bucket> buckets;
         private int slotsHeld;
@@ -140,25 +145,28 @@ public final class RequestLimiter {
             this.buckets = buckets;
         }
 
-        /** The call was answered with so many bytes, which the next ones wait for. */
+        /**
+         * Charges the size of a response, in bytes, to the byte rate. This delays subsequent
+         * requests.
+         */
         public void recordResponse(long bytes) {
             for (Bucket bucket : buckets) bucket.consumeBytes(bytes, nanoClock.getAsLong());
         }
 
-        /** The call has ended; a second time changes nothing. */
+        /** Releases the request's concurrency slots. Idempotent. */
         @Override
         public synchronized void close() {
             while (slotsHeld > 0) buckets.get(--slotsHeld).releaseSlot();
         }
     }
 
-    /** A limit, and what was used of it. */
+    /** A configured limit and its usage. */
     private final class LimitState {
         private final RequestLimit limit;
         private final byte[] prefix;
         private final Counter rejected;
 
-        /** By user where each has its own; else there is one, without a name. */
+        /** Keyed by user for a per-user limit; otherwise a single entry with an empty key. */
         private final Map<String, Bucket> buckets = new ConcurrentHashMap<>();
 
         LimitState(RequestLimit limit, MetricRegistry metrics) {
@@ -167,7 +175,7 @@ public final class RequestLimiter {
             this.rejected =
                     metrics.counter(
                             "quorate_limited_calls_refused_total",
-                            "The total number of calls refused for being over a limit.",
+                            "The total number of requests rejected by a rate or concurrency limit.",
                             "limit",
                             limit.label());
         }
@@ -196,14 +204,14 @@ public final class RequestLimiter {
         }
     }
 
-    /** What was used of a limit. Any thread. */
+    /** The usage of one limit. Thread-safe. */
     private static final class Bucket {
         final Counter rejected;
 
-        // Each is null where there is no such limit.
-        private final RateLimiter requestRate;
-        private final RateLimiter byteRate;
-        private final Semaphore slots;
+        // Each is null if that dimension is unlimited.
+        private final @Nullable RateLimiter requestRate;
+        private final @Nullable RateLimiter byteRate;
+        private final @Nullable Semaphore slots;
 
         Bucket(RequestLimit limit, Counter rejected, long now) {
             this.rejected = rejected;
@@ -234,9 +242,9 @@ public final class RequestLimiter {
         }
 
         /**
-         * Takes a call from both rates, or from none.
+         * Charges a request to both rates, or to neither.
          *
-         * @return how long it has to wait; negative when that would be behind the deadline
+         * @return the delay in nanoseconds, or a negative value if it would exceed the deadline
          */
         synchronized long reserve(long byteCount, long now, long deadline) {
             long wait = waitNanos(now);

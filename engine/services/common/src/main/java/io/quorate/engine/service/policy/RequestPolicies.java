@@ -3,13 +3,14 @@ package io.quorate.engine.service.policy;
 import java.util.Optional;
 
 /**
- * What holds for all calls of clients, by gRPC, by JSON and by the v2 API.
+ * The policies that apply to all client requests, whether over gRPC, the JSON gateway or the v2
+ * API.
  *
- * @param audit is told of calls; empty for nobody
- * @param limits hold calls back; empty for none
+ * @param audit the audit trail; empty if auditing is disabled
+ * @param limits the rate limiter; empty if no limits are configured
  */
 public record RequestPolicies(Optional<AuditTrail> audit, Optional<RequestLimiter> limits) {
-    /** Nobody is told, and nothing is limited. */
+    /** No auditing and no limits. */
     public static final RequestPolicies NONE =
             new RequestPolicies(Optional.empty(), Optional.empty());
 }

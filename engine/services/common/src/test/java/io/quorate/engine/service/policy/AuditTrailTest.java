@@ -46,7 +46,7 @@ class AuditTrailTest {
                 "");
     }
 
-    /** A vendor's listener that takes its time, and then fails once. */
+    /** A listener that blocks on its first batch and then fails it. */
     private static final class SlowListener implements AuditListener {
         final CountDownLatch entered = new CountDownLatch(1);
         final CountDownLatch release = new CountDownLatch(1);
@@ -85,7 +85,7 @@ class AuditTrailTest {
         assertTrue(listener.closed);
         assertEquals(AuditDispatcher.MAX_QUEUED_RECORDS, listener.revisions.size());
         assertEquals(1, listener.revisions.getFirst());
-        // Five found no room, and the first one was with the listener when it failed.
+        // Five records overflowed the queue, and one was in the batch that failed.
         assertEquals(6, listener.dropped.getFirst());
         assertEquals(6, listener.dropped.stream().mapToLong(Long::longValue).sum());
     }

@@ -8,7 +8,9 @@ import io.quorate.fuzz.FuzzTarget;
 
 import java.util.List;
 
-/** Fuzz target for rate limits, and through them for the numbers and sizes of plugin settings. */
+/**
+ * Fuzz target for the limit syntax, which also covers number and size parsing in plugin settings.
+ */
 class RequestLimitFuzzTest {
     @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256)
     void limit(byte[] input) {

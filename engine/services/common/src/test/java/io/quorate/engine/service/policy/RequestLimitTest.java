@@ -26,19 +26,19 @@ class RequestLimitTest {
     @CsvSource(
             delimiter = '|',
             textBlock =
-                    """
-                    ''                    | is written like
-                    user calls=1          | is written like
-                    user: calls=1         | is written like
-                    all:x calls=1         | is written like
-                    group:a calls=1       | is written like
-                    user:a                | is written like
-                    user:a calls          | is written like
-                    user:%zz calls=1      | is written like
-                    user:a calls=0        | it must be a whole number from 1
-                    user:a bytes=4megs    | such as 64MiB
-                    user:a cals=1         | did you mean "calls"
-                    """)
+"""
+''                    | expected a scope
+user calls=1          | expected a scope
+user: calls=1         | expected a scope
+all:x calls=1         | expected a scope
+group:a calls=1       | expected a scope
+user:a                | expected a scope
+user:a calls          | expected a scope
+user:%zz calls=1      | expected a scope
+user:a calls=0        | it must be a whole number from 1
+user:a bytes=4megs    | such as 64MiB
+user:a cals=1         | did you mean "calls"
+""")
     void invalidLimitErrorExplainsTheFix(String text, String expected) {
         String message =
                 assertThrows(IllegalArgumentException.class, () -> RequestLimit.parse(text))

@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
-/** Calls and their limits, by a clock that goes on only when a call waits or the test says so. */
+/**
+ * Tests the limiter with a fake clock that advances only when a request sleeps or the test moves
+ * it.
+ */
 class RequestLimiterTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -39,7 +42,7 @@ class RequestLimiterTest {
                 });
     }
 
-    /** Users whose names begin with "job" have the role "batch". */
+    /** A request whose user has the role "batch" if the user name starts with "job". */
     private record FakeRequest(String user, String key, long bytes) implements RequestInfo {
         @Override
         public boolean hasRole(String role) {
@@ -56,7 +59,7 @@ class RequestLimiterTest {
         return new FakeRequest(user, key, bytes);
     }
 
-    /** Makes calls one after another, and tells how many were let through. */
+    /** Sends requests sequentially and returns how many were admitted. */
     private static int countAdmitted(RequestLimiter limits, int count, RequestInfo request) {
         int admitted = 0;
         for (int i = 0; i < count; i++) {
@@ -71,14 +74,16 @@ class RequestLimiterTest {
     void requestsAreDelayedToConfiguredRate() {
         RequestLimiter limits = limits("user:alice calls=100");
         assertEquals(1000, countAdmitted(limits, 1000, request("alice", "a", 1)));
-        // A tenth of a second's calls came at once, the others one by one.
+        // The first 100 ms worth of requests is admitted as a burst, and the rest at the configured
+        // rate.
         assertEquals(10, waited / (double) SECOND, 0.2);
     }
 
     @Test
     void noisyUserIsRejectedWithoutAffectingOthers() throws IOException {
         int admitted = 0;
-        // A thousand calls a second from many threads: none of them stops the clock by waiting.
+        // Simulates 1,000 requests per second from many threads, so sleeping does not advance the
+        // clock.
         RequestLimiter limiter =
                 new RequestLimiter(
                         List.of(RequestLimit.parse("user:noisy calls=100")),
@@ -107,7 +112,9 @@ class RequestLimiterTest {
         Permit permit = limits.acquire(request("", "/big/1", 100)).orElseThrow();
         permit.recordResponse(1300);
         permit.close();
-        assertTrue(limits.acquire(request("", "/big/2", 1)).isEmpty(), "1.3 s are too long");
+        assertTrue(
+                limits.acquire(request("", "/big/2", 1)).isEmpty(),
+                "a delay of 1.3 s exceeds the maximum wait");
         assertTrue(limits.acquire(request("", "/small", 1)).isPresent());
         now += SECOND;
         assertTrue(limits.acquire(request("", "/big/2", 1)).isPresent());
@@ -130,7 +137,9 @@ class RequestLimiterTest {
         first.close();
         first.close();
         assertTrue(limits.acquire(request("job3", "a", 1)).isPresent());
-        assertTrue(limits.acquire(request("job3", "a", 1)).isEmpty(), "one was ended twice");
+        assertTrue(
+                limits.acquire(request("job3", "a", 1)).isEmpty(),
+                "closing a permit twice must release only one slot");
     }
 
     @Test
@@ -145,7 +154,7 @@ class RequestLimiterTest {
         assertEquals(0, waited);
     }
 
-    /** What a narrow limit refuses has taken nothing from the wider ones. */
+    /** A request that a narrow limit rejects must not be charged to wider limits. */
     @Test
     void rejectedRequestDoesNotConsumeWiderLimit() {
         RequestLimiter limits = limits("all calls=1000", "user:a bytes=10");
@@ -153,7 +162,7 @@ class RequestLimiterTest {
         permit.close();
         assertFalse(limits.acquire(request("a", "a", 1)).isPresent());
         assertEquals(100, countAdmitted(limits, 100, request("b", "a", 1)));
-        assertEquals(0, waited, "a tenth of a second's calls, less the one that came before");
+        assertEquals(0, waited, "the burst must cover 100 requests after the first");
     }
 
     @Test

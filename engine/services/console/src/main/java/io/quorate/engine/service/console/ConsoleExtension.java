@@ -7,7 +7,12 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 
-/** How a server finds the console. Nothing else of it is loaded before the first request. */
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers the console as an HTTP extension. The rest of the console is loaded on the first
+ * request.
+ */
 public final class ConsoleExtension implements HttpExtension {
     static final String PATH = "/console";
 
@@ -24,7 +29,7 @@ public final class ConsoleExtension implements HttpExtension {
     @Override
     public HttpHandler open(ExtensionHost host) {
         return new HttpHandler() {
-            private ConsoleRouter router;
+            private @Nullable ConsoleRouter router;
 
             @Override
             public boolean canHandle(HttpRequest request) {

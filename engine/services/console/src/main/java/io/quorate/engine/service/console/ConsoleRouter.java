@@ -28,14 +28,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Sends a request on its way: to a file, to a question, or to the v3 API. The console has no way of
- * its own to change something, so every change is checked, limited and audited as any client's.
- * Thread-safe.
+ * Routes a console request to a static file, a query handler or the v3 JSON gateway. The console
+ * has no write path of its own, so its writes are authorized, rate-limited and audited like any
+ * client's. Thread-safe.
  */
 final class ConsoleRouter {
     private static final String QUERY_PATH = "/ask/";
 
-    /** The calls that the pages make. The console is no gateway for the others. */
+    /** The v3 endpoints that the console uses. It does not act as a gateway for any others. */
     private static final Set<String> ALLOWED_V3_PATHS =
             Set.of(
                     "/v3/auth/authenticate",

@@ -13,8 +13,8 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The request of a question. It is answered in a thread of its own, so that the connection goes on
- * reading and notices when the page has given it up.
+ * The HTTP exchange of one query. The query runs on its own thread, so that the connection keeps
+ * reading and detects cancellation.
  */
 final class QueryCall implements HttpRequestListener {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.console");
@@ -27,7 +27,7 @@ final class QueryCall implements HttpRequestListener {
     private final HttpResponseWriter reply;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
 
-    /** A flag and no interrupt, which would close the files of the store. */
+    /** A flag rather than an interrupt, which would close the store's file channels. */
     private volatile boolean cancelled;
 
     QueryCall(
@@ -55,22 +55,21 @@ final class QueryCall implements HttpRequestListener {
         try {
             if (body.size() > MAX_BODY_BYTES) {
                 throw new ConsoleException(
-                        400, "the question is too long; use etcdctl for such keys");
+                        400, "request is too large; use etcdctl for keys of this size");
             }
             QueryArguments arguments = QueryArguments.parse(body.toString(StandardCharsets.UTF_8));
             reply.send(OK, dispatcher.dispatch(handler, request, arguments, () -> cancelled));
         } catch (ConsoleException rejection) {
             rejection.sendTo(reply);
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, "the console failed to answer", e);
-            new ConsoleException(500, "the member failed to answer; its log says why")
-                    .sendTo(reply);
+            LOG.log(System.Logger.Level.WARNING, "console query failed", e);
+            new ConsoleException(500, "internal error; see the server log").sendTo(reply);
         }
     }
 
     @Override
     public void onWritable() {
-        // An answer is sent in one piece.
+        // The response is sent in a single write.
     }
 
     @Override

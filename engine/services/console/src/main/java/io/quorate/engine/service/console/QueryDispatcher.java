@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** What holds for every question: it has a user, it is limited, and it is audited. Thread-safe. */
+/** Runs console queries with authentication, rate limiting and audit logging. Thread-safe. */
 final class QueryDispatcher {
     private final ExtensionHost host;
     private final InstantSource clock;
@@ -43,9 +43,11 @@ final class QueryDispatcher {
     }
 
     /**
-     * @param cancelled whether the page has given the question up
-     * @return JSON
-     * @throws ConsoleException for all that is no fault of the member
+     * Runs a query.
+     *
+     * @param cancelled whether the browser has abandoned the request
+     * @return the JSON response body
+     * @throws ConsoleException for any failure other than an internal error
      */
     byte[] dispatch(
             QueryHandler handler,
@@ -62,9 +64,11 @@ final class QueryDispatcher {
                     executeWithLimits(
                             handler,
                             new QueryContext(arguments, new ConsoleUser(caller, auth), budget));
-            // The user may have lost a right meanwhile, or auth may have been switched on.
+            // The user may have lost a permission, or auth may have been enabled, while the query
+            // ran.
             if (auth().enabled() && (!auth.enabled() || auth().revision() != auth.revision())) {
-                throw new ConsoleException(409, "users or roles have just changed; ask again");
+                throw new ConsoleException(
+                        409, "users or roles changed during the request; try again");
             }
             audit(request, arguments, caller, 200, "");
             return response;
@@ -84,7 +88,10 @@ final class QueryDispatcher {
         return host.node().state().auth();
     }
 
-    /** A certificate names no user here: a browser shows it whichever page is calling. */
+    /**
+     * Authenticates by token only. Client certificates are ignored, because a browser presents them
+     * for requests from any site.
+     */
     private Caller authenticate(HttpRequest request) {
         String token = request.header("authorization");
         if (!auth().enabled() || token.isEmpty()) return Caller.ANONYMOUS;
@@ -103,7 +110,7 @@ final class QueryDispatcher {
         }
     }
 
-    /** What was searched for is left out: it may be a part of a value. */
+    /** Audits a query. Search terms are omitted, because they may be part of a value. */
     private void audit(
             HttpRequest request,
             QueryArguments arguments,

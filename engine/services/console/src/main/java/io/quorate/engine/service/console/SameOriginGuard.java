@@ -10,18 +10,22 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Keeps pages of other origins out, whatever {@code --cors} says.
+ * Protects the console against cross-site request forgery and DNS rebinding, regardless of {@code
+ * --cors}.
  *
  * <ul>
- *   <li>A call must have a header that a browser sends across origins only when the server has
- *       agreed, and the console never agrees.
- *   <li>What the browser says about the calling page must be "this origin".
- *   <li>A foreign name that was made to point at the member would be "this origin". So without TLS
- *       the host must be an address, {@code localhost}, or a name of the configuration.
+ *   <li>A request must carry a custom header. Browsers send it cross-origin only after a CORS
+ *       preflight, which the console never grants.
+ *   <li>The browser must report the request as same-origin.
+ *   <li>A DNS rebinding attack would also appear same-origin. Without TLS, the host must therefore
+ *       be an IP address, {@code localhost} or a configured name.
  * </ul>
  */
 final class SameOriginGuard {
-    /** Goes with every answer: only our files run, no text becomes markup, nobody frames us. */
+    /**
+     * Sent with every response: allows only the console's own scripts, and forbids HTML injection
+     * and framing.
+     */
     static final HeaderFields SECURITY_HEADERS =
             HeaderFields.of(
                     "Content-Security-Policy",
@@ -57,18 +61,24 @@ final class SameOriginGuard {
         }
         throw new ConsoleException(
                 421,
-                "the console does not know this member by the name "
+                "unknown host name "
                         + name
-                        + "; use its address, or add the name to --host-whitelist");
+                        + "; open the console by IP address, or add the name to --host-whitelist");
     }
 
     void requireSameOrigin(HttpRequest request) {
         boolean hasConsoleHeader = !request.header("x-quorate-console").isEmpty();
         if (request.method().equals("POST") && hasConsoleHeader && isSameOrigin(request)) return;
-        throw new ConsoleException(403, "the console answers its own pages only; programs use /v3");
+        throw new ConsoleException(
+                403,
+                "the console accepts only same-origin requests from its own pages; other clients"
+                        + " must use /v3");
     }
 
-    /** Browsers send Sec-Fetch-Site to secure addresses only, and Origin with every POST. */
+    /**
+     * Browsers send {@code Sec-Fetch-Site} only to secure origins, but {@code Origin} with every
+     * POST.
+     */
     private static boolean isSameOrigin(HttpRequest request) {
         String site = request.header("sec-fetch-site");
         if (!site.isEmpty()) return site.equals("same-origin");

@@ -18,7 +18,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
-/** The files of the pages. Each is read and compressed when it is first asked for. Thread-safe. */
+/**
+ * Serves the console's static files. Each is loaded and compressed on first request. Thread-safe.
+ */
 final class StaticAssets {
     private static final String RESOURCE_ROOT = "/console-pages";
     private static final Pattern NAME = Pattern.compile("(?:/[a-z]+)?/\\w[\\w.]*\\.(\\w+)");
@@ -30,7 +32,10 @@ final class StaticAssets {
                     "svg", "image/svg+xml");
     private static final HeaderFields GZIP = HeaderFields.of("Content-Encoding", "gzip");
 
-    /** The location is relative, as all of the pages are: a proxy may put a path in front. */
+    /**
+     * The location is relative, like all URLs in the console, because a reverse proxy may add a
+     * path prefix.
+     */
     private static final ResponseHead TRAILING_SLASH_REDIRECT =
             new ResponseHead(307, HeaderFields.of("Location", "console/"));
 
@@ -39,8 +44,10 @@ final class StaticAssets {
     private record Asset(ResponseHead head, byte[] plain, byte[] compressed) {}
 
     /**
-     * @param path what follows {@code /console}
-     * @throws ConsoleException for a file that is not there
+     * Serves a file.
+     *
+     * @param path the part of the request path after {@code /console}
+     * @throws ConsoleException if the file does not exist
      */
     HttpRequestListener open(String path, HttpRequest request, HttpResponseWriter reply) {
         if (path.isEmpty()) {
@@ -67,7 +74,8 @@ final class StaticAssets {
             try (OutputStream out = new GZIPOutputStream(compressed)) {
                 out.write(plain);
             }
-            // All of it is small, and after an upgrade no old file must meet a new one.
+            // Always revalidate: the files are small, and old and new ones must not mix after an
+            // upgrade.
             var headers =
                     HeaderFields.of(
                             "Content-Type",

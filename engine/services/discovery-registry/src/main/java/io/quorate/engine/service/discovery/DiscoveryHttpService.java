@@ -23,7 +23,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** A registry below a path of a web server. Requests for other pages are passed on. */
+/**
+ * Serves the discovery service under a path of a Helidon web server. Requests for other paths are
+ * passed to the next route.
+ */
 public final class DiscoveryHttpService implements HttpService {
     private static final int MAX_FORM_BYTES = 16 << 10;
 
@@ -32,8 +35,10 @@ public final class DiscoveryHttpService implements HttpService {
     private final String externalUrl;
 
     /**
-     * @param basePath where the registry stands, {@code /} or one such as {@code /discovery}
-     * @param externalUrl of the registry as its clients know it; empty for the one that they ask by
+     * Creates the endpoint.
+     *
+     * @param basePath the base path, such as {@code /} or {@code /discovery}
+     * @param externalUrl the service's external URL; empty to derive it from each request
      */
     public DiscoveryHttpService(
             TokenStore store, TokenLimits limits, String basePath, String externalUrl) {
@@ -80,8 +85,9 @@ public final class DiscoveryHttpService implements HttpService {
     }
 
     /**
-     * {@code /new} creates a token by any method, and origins are not checked for GET and HEAD,
-     * which any page can make a browser send. Only a URL that the user entered passes.
+     * Detects a GET or HEAD that a web page triggered. {@code /new} creates a token for any method,
+     * but origins are not checked for these two, which any page can make a browser send. Only a URL
+     * that the user entered is allowed.
      */
     private static boolean isTriggeredByWebPage(ServerRequest request) {
         Method method = request.prologue().method();
@@ -137,7 +143,7 @@ public final class DiscoveryHttpService implements HttpService {
         try {
             return URLDecoder.decode(pair.substring(from), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            // An escape that is none: no value has it, so the registry refuses it.
+            // Malformed escape. The service rejects the resulting empty value.
             return "";
         }
     }

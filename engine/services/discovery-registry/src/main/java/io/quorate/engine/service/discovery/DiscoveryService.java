@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What {@code discovery.etcd.io} does (DS-10 to DS-12): hands out tokens, and shows and takes what
- * members write there, in the form of etcd's v2 API, whose clients they are. Thread-safe.
+ * Implements the protocol of {@code discovery.etcd.io}. It issues tokens, and lets members register
+ * and list each other under a token, in the format of etcd's v2 keys API. Thread-safe.
  */
 final class DiscoveryService {
     private static final Pattern TOKEN_PATH =
@@ -28,10 +28,13 @@ final class DiscoveryService {
     private static final int MAX_CLUSTER_SIZE = 1_000;
     private static final int MAX_VALUE_LENGTH = 4_096;
 
-    /** Members beyond the size may come and be refused; many more are a mistake. */
+    /**
+     * Members beyond the cluster size may register and are then rejected, but far more indicate an
+     * error.
+     */
     private static final int MAX_MEMBERS = 2 * MAX_CLUSTER_SIZE;
 
-    /** As long as the public registry lets a client wait. */
+    /** The same as in the public discovery service. */
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofMinutes(1);
 
     private final TokenStore store;
@@ -40,11 +43,13 @@ final class DiscoveryService {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * @param method in upper case
-     * @param path below the registry's own, with a slash at its beginning
-     * @param parameters values of the query or of the form by their names; empty when not given
-     * @param address of the client
-     * @param baseUrl URL of the registry as the client knows it, without a slash at its end
+     * A request to the service.
+     *
+     * @param method the HTTP method in upper case
+     * @param path the path relative to the service, with a leading slash
+     * @param parameters looks up a query or form parameter; returns an empty string if it is absent
+     * @param address the client's address
+     * @param baseUrl the service's URL as the client sees it, without a trailing slash
      */
     record Request(
             String method,
@@ -58,8 +63,12 @@ final class DiscoveryService {
     }
 
     /**
-     * @param json whether the body is JSON; else it is plain text
-     * @param index for the field {@code X-Etcd-Index}; 0 for none
+     * A response of the service.
+     *
+     * @param status the HTTP status
+     * @param json whether the body is JSON rather than plain text
+     * @param body the body
+     * @param index the value of {@code X-Etcd-Index}; 0 to omit the header
      */
     record Response(int status, boolean json, String body, long index) {
         private static Response text(int status, String body) {
@@ -73,7 +82,7 @@ final class DiscoveryService {
         this.rateLimiter = new TokenRateLimiter(limits.tokensPerHour(), nanoTime);
     }
 
-    /** Empty for a path that is none of the registry's. */
+    /** Handles a request. Returns empty if the path does not belong to this service. */
     Optional<Response> handle(Request request) {
         if (request.path.equals("/new")) return Optional.of(create(request));
         if (request.path.equals("/health")) return Optional.of(health());
@@ -90,7 +99,7 @@ final class DiscoveryService {
                 });
     }
 
-    /** Makes a token for a cluster of a size (DS-10). */
+    /** Creates a token for a cluster of the requested size. */
     private Response create(Request request) {
         String requestedSize = request.parameter("size");
         int size = DEFAULT_CLUSTER_SIZE;
@@ -105,7 +114,8 @@ final class DiscoveryService {
         if (!rateLimiter.tryAcquire(request.address)) {
             return Response.text(
                     429,
-                    "%s has had %d new tokens within an hour; come back later\n"
+                    "rate limit exceeded: %s has created %d tokens within an hour; retry later\n"
+                            .formatted(request.address, limits.tokensPerHour())
                             .formatted(request.address, limits.tokensPerHour()));
         }
         byte[] bytes = new byte[TOKEN_BYTES];
@@ -115,7 +125,7 @@ final class DiscoveryService {
         return Response.text(200, request.baseUrl + "/" + token);
     }
 
-    /** Healthy is a registry that can read its store. */
+    /** Reports healthy if the store can be read. */
     private Response health() {
         store.read("0".repeat(2 * TOKEN_BYTES));
         return Response.text(200, "OK");
@@ -138,7 +148,10 @@ final class DiscoveryService {
         return state.members().stream().filter(member -> member.id().equals(name)).findFirst();
     }
 
-    /** The first change from an index on, one at a time, as watchers of the v2 API get them. */
+    /**
+     * Long-polls for the first change at or after an index. Like a v2 watch, it returns one change
+     * per request.
+     */
     private Response awaitChange(Request request, String token, String name, TokenState state) {
         long waitIndex = state.revision() + 1;
         String index = request.parameter("waitIndex");
@@ -148,7 +161,7 @@ final class DiscoveryService {
             store.awaitChange(token, waitIndex, LONG_POLL_TIMEOUT);
             change = firstChange(name, store.read(token), waitIndex);
         }
-        // Clients ask again when there is nothing in the answer.
+        // Clients retry after an empty response.
         return change.map(found -> node(200, "create", token, found, state.revision()))
                 .orElseGet(() -> new Response(200, true, "", state.revision()));
     }
@@ -188,7 +201,7 @@ final class DiscoveryService {
         return node(200, "delete", token, found.get(), state.revision());
     }
 
-    // ---- etcd's JSON
+    // ---- JSON of the v2 keys API
 
     private static Response node(int status, String action, String token, Entry entry, long index) {
         JsonWriter json = JsonWriter.plain().beginObject().name("action").value(action);

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * How many tokens each address may still have. Addresses that are remembered are bounded too: the
- * one that asked the longest ago is forgotten. Thread-safe.
+ * Limits the number of tokens created per client address, using fixed one-hour windows. The number
+ * of tracked addresses is bounded; the least recently used one is evicted. Thread-safe.
  */
 final class TokenRateLimiter {
     private static final int MAX_TRACKED_ADDRESSES = 10_000;
@@ -25,7 +25,7 @@ final class TokenRateLimiter {
                 }
             };
 
-    /** What an address has taken since its hour began. */
+    /** The tokens issued to one address in its current window. */
     private record Window(long startNanos, int count) {}
 
     TokenRateLimiter(int tokensPerHour, LongSupplier nanoTime) {
@@ -33,7 +33,7 @@ final class TokenRateLimiter {
         this.nanoTime = nanoTime;
     }
 
-    /** Takes one; false when none is left in this hour. */
+    /** Counts one token. Returns false if the address has reached its limit. */
     synchronized boolean tryAcquire(String address) {
         long now = nanoTime.getAsLong();
         Window window = windows.get(address);

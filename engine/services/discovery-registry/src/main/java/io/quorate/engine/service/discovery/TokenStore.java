@@ -5,28 +5,31 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keeps what stands at tokens. All methods block, see every change acknowledged before the call,
- * and are for any thread. They throw {@link UnavailableException}.
+ * Stores discovery tokens and their registrations. Implementations must be thread-safe and
+ * linearizable. All methods block, and throw {@link UnavailableException} if the store cannot be
+ * reached.
  */
 public interface TokenStore {
     /**
-     * A member that has registered.
+     * A registered member, or the cluster size.
      *
-     * @param createRevision revision that made the entry
-     * @param modRevision revision that last wrote it
+     * @param id the key relative to the token
+     * @param value the stored value
+     * @param createRevision the revision that created the entry
+     * @param modRevision the revision that last modified it
      */
     record Entry(String id, String value, long createRevision, long modRevision) {}
 
     /**
-     * What stands at a token.
+     * The state of a token.
      *
-     * @param size how many members found the cluster; empty when there is no such token
-     * @param members the first one first
-     * @param revision of the store at that moment
+     * @param size the expected cluster size; empty if the token does not exist
+     * @param members the members in order of registration
+     * @param revision the store revision at the time of the read
      */
     record TokenState(Optional<Entry> size, List<Entry> members, long revision) {}
 
-    /** The store gives no answer now; the message is for clients. */
+    /** Thrown if the store is temporarily unavailable. The message is sent to clients. */
     final class UnavailableException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -35,21 +38,26 @@ public interface TokenStore {
         }
     }
 
-    /** Makes a token, which is gone after this time, with all that stands there. */
+    /** Creates a token. The token and its registrations are deleted when the TTL expires. */
     void create(String token, int size, Duration ttl);
 
+    /** Returns the current state of a token. */
     TokenState read(String token);
 
     /**
-     * Writes an entry of a token that is there.
+     * Writes an entry under an existing token.
      *
-     * @param mustNotExist whether it must be new
-     * @return false, with nothing done, when it must be new and is not
+     * @param mustNotExist whether to fail if the entry exists
+     * @return false if the write was skipped for that reason
      */
     boolean put(String token, String id, String value, boolean mustNotExist);
 
+    /** Deletes an entry of a token. */
     void delete(String token, String id);
 
-    /** Returns after a member of the token was written at this revision or later, or in time. */
+    /**
+     * Blocks until a member of the token has been written at or after the given revision, or the
+     * timeout expires.
+     */
     void awaitChange(String token, long revision, Duration timeout);
 }

@@ -12,7 +12,9 @@ import java.util.Map;
 class DiscoveryHttpServiceFuzzTest {
     private static final String TOKEN = "0123456789abcdef".repeat(2);
 
-    /** Each line is a method, a path and a form, separated by spaces. {@code ~} is a token. */
+    /**
+     * Each line is a method, a path and a form, separated by spaces. {@code ~} stands for a token.
+     */
     @FuzzTarget(maxLength = 1024)
     void requests(byte[] input) {
         var store = new DiscoveryServiceTest.InMemoryTokenStore();

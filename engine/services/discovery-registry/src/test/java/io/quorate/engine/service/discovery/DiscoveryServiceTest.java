@@ -56,7 +56,8 @@ class DiscoveryServiceTest {
         Response error = send("GET", "/new");
         assertEquals(429, error.status());
         assertEquals(
-                "10.0.0.1 has had 2 new tokens within an hour; come back later\n", error.body());
+                "rate limit exceeded: 10.0.0.1 has created 2 tokens within an hour; retry later\n",
+                error.body());
         now.addAndGet(Duration.ofHours(1).toNanos());
         assertEquals(200, send("GET", "/new").status());
     }
@@ -140,7 +141,7 @@ class DiscoveryServiceTest {
                 method, path, name -> byName.getOrDefault(name, ""), "10.0.0.1", "http://here");
     }
 
-    /** Tokens in the heap; time passes only in {@code onWait}. */
+    /** An in-memory store. Instead of blocking, {@code awaitChange} runs {@code onWait}. */
     static final class InMemoryTokenStore implements TokenStore {
         private final Map<String, Entry> sizes = new HashMap<>();
         private final Map<String, List<Entry>> members = new HashMap<>();

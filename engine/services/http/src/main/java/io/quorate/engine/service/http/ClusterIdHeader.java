@@ -6,13 +6,15 @@ import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
 import io.quorate.engine.node.Node;
 
-/** The header by which members tell clusters apart (PE-01). */
+/**
+ * The {@code X-Etcd-Cluster-ID} header, with which members detect requests from another cluster.
+ */
 final class ClusterIdHeader {
     static final HeaderName NAME = HeaderNames.create("X-Etcd-Cluster-ID");
 
     private ClusterIdHeader() {}
 
-    /** With the id of this member's cluster. */
+    /** Returns the header with this member's cluster ID. */
     static Header of(Node node) {
         return HeaderValues.create(NAME, Long.toHexString(node.clusterId()));
     }

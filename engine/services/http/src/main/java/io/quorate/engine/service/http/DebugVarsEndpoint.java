@@ -21,8 +21,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * /debug/vars (HT-14): the command line, memory, the limit of files and a picture of raft as JSON,
- * by any method. The names of memory figures are those of Go that have a meaning in a JVM.
+ * Serves {@code /debug/vars} for any HTTP method: the command line, memory statistics, the file
+ * descriptor limit and the Raft status as JSON. Memory statistics use those of Go's field names
+ * that apply to a JVM.
  */
 final class DebugVarsEndpoint implements HttpService {
     private static final Header CONTENT_TYPE =
@@ -33,7 +34,10 @@ final class DebugVarsEndpoint implements HttpService {
     private final String commandLine;
 
     /**
-     * @param commandLine without secrets; the JVM's own arguments may hold any and are never shown
+     * Creates the endpoint.
+     *
+     * @param commandLine the arguments, with secrets redacted. JVM arguments may contain secrets
+     *     and are never shown
      */
     DebugVarsEndpoint(Node node, List<String> commandLine) {
         this.node = node;

@@ -26,15 +26,15 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 
 /**
- * What probes ask: /health, and /livez and /readyz with their single checks (HT-03 to HT-12, ME-06,
- * ME-07).
+ * Serves {@code /health}, {@code /livez}, {@code /readyz} and the individual checks below the
+ * latter two.
  *
- * <p>A read is the check that matters: it goes through what a client's read goes through.
+ * <p>The main check is a range read, which takes the same path as a client's read.
  */
 final class HealthEndpoints implements HttpService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
 
-    /** At most one key, whichever comes first, without its value. */
+    /** Reads at most one key, without its value. */
     private static final RangeQuery ANY_KEY =
             new RangeQuery(
                     new byte[] {0},
@@ -81,7 +81,7 @@ final class HealthEndpoints implements HttpService {
                         Map.entry("non_learner", this::notLearner)));
     }
 
-    /** Answers /health (HT-03 to HT-06). */
+    /** Handles {@code /health}. */
     private void health(ServerRequest request, ServerResponse response) {
         String reason =
                 unhealthyReason(
@@ -102,7 +102,7 @@ final class HealthEndpoints implements HttpService {
         }
     }
 
-    /** Why the member is not healthy; empty when it is. */
+    /** Returns why the member is unhealthy, or an empty string if it is healthy. */
     private String unhealthyReason(Set<String> excludedAlarms, boolean serializable) {
         for (Alarm alarm : node.alarms()) {
             if (!excludedAlarms.contains(alarm.typeName())) {
@@ -136,7 +136,7 @@ final class HealthEndpoints implements HttpService {
                                 run(request, response, kind, Map.of(name, check)))));
     }
 
-    /** Runs checks. A failure always comes with the details, a success when asked (HT-11). */
+    /** Runs checks. The response lists each result on failure, or if {@code verbose} is set. */
     private void run(
             ServerRequest request,
             ServerResponse response,
@@ -172,7 +172,7 @@ final class HealthEndpoints implements HttpService {
         }
     }
 
-    /** The checks that the request leaves out (HT-12). */
+    /** Returns the values of the {@code exclude} query parameter. */
     private static Set<String> excluded(ServerRequest request) {
         List<String> names = request.query().all("exclude", List::of);
         Set<String> excluded = new TreeSet<>(names);
@@ -186,7 +186,7 @@ final class HealthEndpoints implements HttpService {
         if (remaining.size() + excluded.size() != checks.size()) {
             LOG.log(
                     Level.WARNING,
-                    "cannot exclude all of {0}; the checks are {1}",
+                    "some of the excluded health checks {0} do not exist; available checks: {1}",
                     excluded,
                     checks.keySet());
         }
@@ -224,7 +224,7 @@ final class HealthEndpoints implements HttpService {
         return inOrder;
     }
 
-    /** What is wrong; empty when nothing is. */
+    /** A health check, which returns a failure message or an empty string on success. */
     private interface Check {
         String failure();
     }

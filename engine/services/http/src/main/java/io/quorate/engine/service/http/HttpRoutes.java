@@ -18,12 +18,12 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Set;
 
-/** The plain HTTP side of a member, mounted on a Helidon listener. */
+/** Registers a member's plain HTTP endpoints on Helidon listeners. */
 public final class HttpRoutes {
-    /** {@code --cors} is not set. */
+    /** The CORS origins when {@code --cors} is not set. */
     public static final Set<String> NO_ORIGINS = Set.of();
 
-    /** {@code --host-whitelist} by default: every name. */
+    /** The default of {@code --host-whitelist}, which allows every host name. */
     public static final Set<String> ANY_HOST = Set.of("*");
 
     private final HttpService version;
@@ -36,18 +36,21 @@ public final class HttpRoutes {
     private final HostAllowlistFilter hosts;
     private final CorsFilter cors;
 
-    /** As below, for a member that may be called by any host name. */
+    /** Creates the routes for a member that accepts any host name. */
     public HttpRoutes(Node node, MetricRegistry metrics, Set<String> corsOrigins) {
         this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"));
     }
 
     /**
-     * @param node outlives the pages
-     * @param metrics what /metrics shows; the rows of the process itself are added to it
-     * @param corsOrigins origins that browsers may call from, or {@link #NO_ORIGINS} (HT-19)
-     * @param hosts names that requests to client listeners may have in their Host header, without
-     *     ports, or {@link #ANY_HOST} (HT-20)
-     * @param commandLine what /debug/vars shows to anybody, so without secrets
+     * Creates the routes.
+     *
+     * @param node must outlive the routes
+     * @param metrics the registry served at {@code /metrics}; process metrics are added to it
+     * @param corsOrigins the allowed CORS origins, or {@link #NO_ORIGINS}
+     * @param hosts the names allowed in the Host header on client listeners, without ports, or
+     *     {@link #ANY_HOST}
+     * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
+     *     redacted
      */
     public HttpRoutes(
             Node node,
@@ -67,7 +70,10 @@ public final class HttpRoutes {
         this.cors = new CorsFilter(corsOrigins, hosts);
     }
 
-    /** All pages of a client listener, and 404 for the rest. To be called after other routes. */
+    /**
+     * Adds the routes of a client listener and a catch-all 404. Must be called after any other
+     * routes are added.
+     */
     public void addClientRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter())
                 .addFilter(hosts)
@@ -79,13 +85,13 @@ public final class HttpRoutes {
         routing.any(PlainResponses::notFound);
     }
 
-    /** The pages of a listener of {@code --listen-metrics-urls} (HT-22). */
+    /** Adds the routes of a {@code --listen-metrics-urls} listener. */
     public void addMetricsRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter()).register(health).register(metricsEndpoint);
         routing.any(PlainResponses::notFound);
     }
 
-    /** No web page has business on a peer listener, whatever {@code --cors} says. */
+    /** Rejects browser requests on peer listeners, regardless of {@code --cors}. */
     private static void rejectOrigins(
             FilterChain chain, RoutingRequest request, RoutingResponse response) {
         if (request.headers().contains(HeaderNames.ORIGIN)) {
@@ -99,7 +105,7 @@ public final class HttpRoutes {
         }
     }
 
-    /** What a peer listener answers beside raft's own traffic. */
+    /** Adds the routes that a peer listener serves in addition to Raft traffic. */
     public void addPeerRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter())
                 .addFilter(HttpRoutes::rejectOrigins)

@@ -23,11 +23,11 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /**
- * What members ask the leader about leases on its peer addresses, for clients that asked them
- * (LE-09, LE-11): renewals do not go through the log, and only the leader counts the time.
+ * The peer endpoints to which followers forward lease renewals and TTL queries. Renewals bypass the
+ * Raft log, and only the leader tracks lease expiry.
  */
 final class LeaseEndpoints implements HttpService {
-    /** A request has lease IDs and nothing else. */
+    /** A request contains only lease IDs. */
     private static final int MAX_REQUEST_BYTES = 64 << 10;
 
     private static final Header PROTOBUF =
@@ -107,7 +107,7 @@ final class LeaseEndpoints implements HttpService {
         }
     }
 
-    /** The body, or one byte more of it than may be. */
+    /** Reads the body, up to one byte past the size limit. */
     private static byte[] body(ServerRequest request) {
         try (InputStream in = request.content().inputStream()) {
             return in.readNBytes(MAX_REQUEST_BYTES + 1);

@@ -23,10 +23,9 @@ import java.util.concurrent.CompletionException;
 import java.util.function.LongFunction;
 
 /**
- * What members ask each other on the peer addresses: the members (PE-01), and the promotion of a
- * learner, which only the leader can judge (PE-02). While auth is on, a promotion takes the token
- * of a user with the role root, as on the client addresses: the peer addresses are open to more
- * than members.
+ * The peer endpoints for listing members and for promoting a learner, which only the leader can
+ * validate. While auth is enabled, a promotion requires a token with the root role, as on the
+ * client URLs, because peer URLs may be reachable by non-members.
  */
 final class MembersEndpoints implements HttpService {
     private static final String PROMOTE = "/members/promote/";
@@ -62,7 +61,7 @@ final class MembersEndpoints implements HttpService {
         try {
             requireRoot(request);
         } catch (EtcdException | CompletionException rejection) {
-            // Nothing is said about users to whom nothing is to be said.
+            // Reveal nothing about users to an unauthorized caller.
             response.status(Status.INTERNAL_SERVER_ERROR_500);
             response.header(PlainResponses.APPLICATION_JSON);
             PlainResponses.send(request, response, "{\"message\":\"Internal Server Error\"}");
@@ -75,14 +74,15 @@ final class MembersEndpoints implements HttpService {
     }
 
     /**
-     * Needs no token, because it changes nothing and reveals no more than the learner's progress.
+     * Checks whether a learner can be promoted. Needs no token, because it changes nothing and
+     * reveals only the learner's progress.
      */
     private void checkPromotion(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(node));
         respond(request, response, node::checkPromotion);
     }
 
-    /** Runs an operation on the member that the path names, and responds with the member list. */
+    /** Runs an operation on the member named in the path, and responds with the member list. */
     private void respond(
             ServerRequest request,
             ServerResponse response,
@@ -112,7 +112,7 @@ final class MembersEndpoints implements HttpService {
         node.state().auth().requireRoot(caller);
     }
 
-    /** Empty for none. */
+    /** Returns the token of a request, or an empty string. */
     private static String token(ServerRequest request) {
         String token = request.headers().first(HeaderNames.AUTHORIZATION).orElse("");
         return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;

@@ -16,7 +16,7 @@ import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 
-/** /metrics for Prometheus, by any method as in etcd (HT-13). */
+/** Serves {@code /metrics} in the Prometheus text format, for any HTTP method as in etcd. */
 final class MetricsEndpoint implements HttpService {
     private static final Header CONTENT_TYPE =
             HeaderValues.createCached(

@@ -29,8 +29,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 
 /**
- * What members and tools look at on the peer addresses: whether somebody is there (PE-07), whether
- * a downgrade runs (PE-09), and the hashes of the keys (PE-03).
+ * The peer endpoints for liveness probes, replication progress, downgrade status and data hashes.
  */
 final class PeerProbeEndpoints implements HttpService {
     private static final int MAX_BODY_BYTES = 64 << 10;
@@ -42,7 +41,9 @@ final class PeerProbeEndpoints implements HttpService {
     private final Clock clock;
 
     /**
-     * @param clock of the answers to probes, by which members see how far their clocks are apart
+     * Creates the endpoints.
+     *
+     * @param clock supplies the time in probe responses, from which peers estimate clock skew
      */
     PeerProbeEndpoints(Node node, Clock clock) {
         this.node = node;
@@ -64,7 +65,7 @@ final class PeerProbeEndpoints implements HttpService {
         PlainResponses.send(request, response, "{\"OK\":true,\"Now\":\"" + now + "\"}\n");
     }
 
-    /** How far this member is, and what time it has, for the console of another one. */
+    /** Reports this member's replication progress and clock, for the console of another member. */
     private void progress(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) return;
         JsonWriter json = JsonWriter.plain().beginObject();
@@ -95,8 +96,8 @@ final class PeerProbeEndpoints implements HttpService {
     }
 
     /**
-     * A revision comes as members send it, as JSON in the body of the GET; or in the query, for
-     * clients that send no body with a GET, such as the JDK's.
+     * Reports the key-value hash at a revision. Members send the revision as JSON in the body of a
+     * GET. It is also accepted as a query parameter, for clients that cannot send such a body.
      */
     private void hash(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) {
@@ -134,8 +135,8 @@ final class PeerProbeEndpoints implements HttpService {
     }
 
     /**
-     * The hash of the keys of the v2 API after one of the last changes, as it was kept; without an
-     * index the current one, reckoned anew.
+     * Reports the recorded hash of the v2 store at a recent index or, without an index, computes
+     * the current hash.
      */
     private void v2Hash(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) {
@@ -157,7 +158,7 @@ final class PeerProbeEndpoints implements HttpService {
             hash = Optional.empty();
         }
         if (hash.isEmpty()) {
-            String text = "no hash is kept for index " + indexParameter;
+            String text = "no hash is recorded for index " + indexParameter;
             PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, text);
             return;
         }
@@ -180,7 +181,10 @@ final class PeerProbeEndpoints implements HttpService {
                         hash.hashRevision());
     }
 
-    /** Empty for what is none; 0, the current one, for a request that names none. */
+    /**
+     * Returns the requested revision: 0 (the current one) if the request has none, or empty if it
+     * is malformed.
+     */
     private static Optional<Long> revision(ServerRequest request) {
         String json =
                 request.query()
@@ -190,7 +194,7 @@ final class PeerProbeEndpoints implements HttpService {
         return parseRevision(json);
     }
 
-    /** Parses the JSON of a hash request; returns empty if it is malformed. */
+    /** Parses the JSON of a hash request. Returns empty if it is malformed. */
     static Optional<Long> parseRevision(String body) {
         try {
             JsonReader json = new JsonReader(body);

@@ -16,9 +16,8 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
 /**
- * The process as its host sees it: ME-39, ME-40 under the names of Go's and Java's Prometheus
- * clients, and what an operator asks of a JVM. Read when the page is read. What the platform does
- * not tell is left out.
+ * Process and JVM metrics, under the names used by the Go and Java Prometheus clients. Values are
+ * read at scrape time. Metrics that the platform does not provide are omitted.
  */
 final class ProcessMetrics {
     private static final Path STATUS = Path.of("/proc/self/status");
@@ -80,7 +79,7 @@ final class ProcessMetrics {
                 ProcessMetrics::addressSpaceBytes);
     }
 
-    /** The process's share of the host's network, which is all of its network name space. */
+    /** Registers the network counters, which cover the process's whole network namespace. */
     private void network() {
         metrics.counter(
                 "process_network_receive_bytes_total",
@@ -103,25 +102,25 @@ final class ProcessMetrics {
         area("nonheap", memory::getNonHeapMemoryUsage);
         gauge(
                 "jvm_threads_current",
-                "Platform threads of the JVM.",
+                "Current number of platform threads in the JVM.",
                 ManagementFactory.getThreadMXBean()::getThreadCount);
         for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
             metrics.counter(
                     "jvm_gc_collections_total",
-                    "Collections that the garbage collector has made.",
+                    "Total number of garbage collections.",
                     gc::getCollectionCount,
                     "gc",
                     gc.getName());
             metrics.counter(
                     "jvm_gc_collection_seconds_total",
-                    "Time that the garbage collector has spent in collections.",
+                    "Total time spent in garbage collections, in seconds.",
                     () -> gc.getCollectionTime() / MILLIS_PER_SECOND,
                     "gc",
                     gc.getName());
         }
         metrics.gauge(
                 "jvm_info",
-                "The Java runtime.",
+                "Vendor and version of the Java runtime.",
                 () -> 1,
                 "vendor",
                 System.getProperty("java.vm.vendor"),
@@ -132,13 +131,13 @@ final class ProcessMetrics {
     private void area(String area, Supplier<MemoryUsage> usage) {
         metrics.gauge(
                 "jvm_memory_used_bytes",
-                "Memory of the JVM in use.",
+                "Used JVM memory in bytes.",
                 () -> usage.get().getUsed(),
                 "area",
                 area);
         metrics.gauge(
                 "jvm_memory_max_bytes",
-                "Most memory that the JVM may use, -1 without a bound.",
+                "Maximum JVM memory in bytes, or -1 if unbounded.",
                 () -> usage.get().getMax(),
                 "area",
                 area);
@@ -148,7 +147,7 @@ final class ProcessMetrics {
         metrics.gauge(name, help, value);
     }
 
-    /** A size from /proc/self/status, where it stands in KiB. */
+    /** Returns a size from {@code /proc/self/status}, converted from KiB to bytes. */
     private static double statusBytes(String field) {
         try {
             for (String line : Files.readAllLines(STATUS)) {
@@ -157,12 +156,12 @@ final class ProcessMetrics {
                 }
             }
         } catch (IOException e) {
-            return Double.NaN; // Prometheus' word for a value that is not known
+            return Double.NaN; // Prometheus uses NaN for an unknown value
         }
         return Double.NaN;
     }
 
-    /** The soft limit; without one, all that 64 bits can address. */
+    /** Returns the soft limit of the address space, or 2^64 if it is unlimited. */
     private static double addressSpaceBytes() {
         try {
             for (String line : Files.readAllLines(LIMITS)) {
@@ -178,7 +177,7 @@ final class ProcessMetrics {
         return Double.NaN;
     }
 
-    /** A figure of the IpExt lines: one with the names, one with the values. */
+    /** Returns a counter from the two {@code IpExt} lines, which hold the names and the values. */
     private static double networkBytes(String name) {
         try {
             String[] names = null;

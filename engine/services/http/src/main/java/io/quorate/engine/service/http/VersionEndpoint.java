@@ -8,7 +8,7 @@ import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
 
-/** GET /version (HT-01, HT-02). */
+/** Serves {@code GET /version}. */
 final class VersionEndpoint implements HttpService {
     private final Node node;
 

@@ -40,7 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The pages as probes and dashboards meet them: whole answers, as etcd 3.7.3 gives them. */
+/** Tests the HTTP endpoints, comparing complete responses with those of etcd 3.7.3. */
 class HttpRoutesTest {
     private static final Map<String, String> CORS =
             Map.of(
@@ -301,7 +301,7 @@ class HttpRoutesTest {
         assertEquals("", send("HEAD", "/metrics").body());
     }
 
-    /** As etcd 3.7, whose own names would not be valid ones there. */
+    /** Matches etcd 3.7, whose metric names are not valid in OpenMetrics. */
     @Test
     @Tag("HT-13")
     void openMetricsRequestGetsTextFormat() throws Exception {
@@ -361,7 +361,10 @@ class HttpRoutesTest {
         assertEquals("421", statusForHost("evil.example"));
     }
 
-    /** The status; the JDK's client does not let the Host header be chosen. */
+    /**
+     * Returns the status code for a Host header. Uses a raw socket, because the JDK client cannot
+     * set that header.
+     */
     private String statusForHost(String host) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", web.port())) {
             socket.getOutputStream()
@@ -415,7 +418,7 @@ class HttpRoutesTest {
         listen(routing);
     }
 
-    /** A peer listener: what etcd 3.7.3 answers there, and nothing of what clients ask for. */
+    /** A peer listener responds like etcd 3.7.3 and serves no client endpoints. */
     @Test
     @Tag("HT-01")
     @Tag("PE-03")
@@ -459,8 +462,8 @@ class HttpRoutesTest {
                         .formatted(tree.index(), Long.toUnsignedString(tree.hash().hash()));
         assertEquals(v2Hash, get("/members/hashv2").body());
         assertEquals(v2Hash, get("/members/hashv2?index=" + tree.index()).body());
-        assertText(400, "no hash is kept for index 99\n", get("/members/hashv2?index=99"));
-        assertText(400, "no hash is kept for index x\n", get("/members/hashv2?index=x"));
+        assertText(400, "no hash is recorded for index 99\n", get("/members/hashv2?index=99"));
+        assertText(400, "no hash is recorded for index x\n", get("/members/hashv2?index=x"));
         assertEquals(405, send("POST", "/members/hashv2").statusCode());
 
         HttpResponse<String> probe = get("/raft/probing");
@@ -498,7 +501,10 @@ class HttpRoutesTest {
                 get("/downgrade/enabled"));
     }
 
-    /** The peer port is open to more than members, so a promotion needs what it needs elsewhere. */
+    /**
+     * The peer port may be reachable by non-members, so it applies the same authorization as the
+     * client port.
+     */
     @Test
     @Tag("PE-02")
     @Tag("CL-13")
@@ -569,7 +575,7 @@ class HttpRoutesTest {
         assertEquals(status, response.statusCode());
     }
 
-    /** What other members ask the leader for their clients, in the bytes of etcd's messages. */
+    /** The requests and responses are etcd's protobuf messages, written as raw bytes. */
     @Test
     @Tag("LE-09")
     @Tag("LE-11")
@@ -584,7 +590,7 @@ class HttpRoutesTest {
         assertArrayEquals(new byte[] {16, 7, 24, 100}, renewed.body());
         node.propose(put("k", 7)).join();
         byte[] time = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
-        // Most of the TTL is left, and then the key.
+        // The remaining TTL varies, so check its range before comparing the rest.
         assertTrue(time[7] > 40 && time[7] <= 100, Arrays.toString(time));
         time[7] = 100;
         assertArrayEquals(new byte[] {10, 11, 10, 0, 16, 7, 24, 100, 32, 100, 42, 1, 'k'}, time);
@@ -669,7 +675,7 @@ class HttpRoutesTest {
                 .version(HttpClient.Version.HTTP_1_1);
     }
 
-    /** All headers count but those of the connection. */
+    /** Compares the status, the body and all headers except {@code Date} and {@code Connection}. */
     private static void assertResponse(
             HttpResponse<String> response, int status, Map<String, String> headers, String body) {
         assertEquals(body, response.body());
@@ -679,7 +685,7 @@ class HttpRoutesTest {
         expected.put("content-length", Integer.toString(body.length()));
         Map<String, String> actual = new TreeMap<>();
         response.headers().map().forEach((name, values) -> actual.put(name, values.getFirst()));
-        assertTrue(actual.remove("date") != null, "no date");
+        assertTrue(actual.remove("date") != null, "missing Date header");
         actual.remove("connection");
         assertEquals(expected, actual);
     }

@@ -9,7 +9,7 @@ import io.quorate.fuzz.FuzzTarget;
 import java.util.List;
 import java.util.Optional;
 
-/** Fuzz target for the requests of {@code /members/hashkv}. */
+/** Fuzz target for {@code /members/hashkv} requests. */
 class PeerProbeEndpointsFuzzTest {
     @FuzzTarget(maxLength = 512)
     void revision(byte[] input) {

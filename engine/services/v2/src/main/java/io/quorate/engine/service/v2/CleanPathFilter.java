@@ -12,10 +12,7 @@ import jakarta.ws.rs.core.Response;
 
 import java.nio.charset.StandardCharsets;
 
-/**
- * Sends clients from paths with empty names or dots to the path that is meant, as Go's HTTP server
- * does.
- */
+/** Redirects paths with empty or dot segments to their canonical form, as Go's HTTP server does. */
 @PreMatching
 final class CleanPathFilter implements ContainerRequestFilter {
     private static final String HTML = "text/html; charset=utf-8";

@@ -8,8 +8,8 @@ import jakarta.ws.rs.container.PreMatching;
 import jakarta.ws.rs.core.HttpHeaders;
 
 /**
- * Hides media types from Jersey, which refuses those that it cannot read. etcd chooses nothing by
- * them; a resource that needs one finds it in its {@link V2Call}.
+ * Removes the media type headers, because Jersey rejects values that it cannot parse, whereas etcd
+ * does no content negotiation. A resource can still read them from its {@link V2Call}.
  */
 @PreMatching
 final class NoContentNegotiationFilter implements ContainerRequestFilter {

@@ -30,20 +30,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** etcd's v2 API: the keys, members, statistics, users and roles. */
+/** Assembles the etcd v2 API: keys, members, statistics, users and roles. */
 public final class V2Api {
     private static final String PATH = "/v2";
 
     private V2Api() {}
 
     /**
-     * All of it, for the connections of a listener. Its classes are loaded with the first request.
+     * Creates the HTTP handler. The resources are loaded on the first request.
      *
-     * @param node outlives it
-     * @param bcryptCost of passwords that are set
-     * @param certificateUser the user whom a client's certificate names; empty where it names
-     *     nobody
-     * @param policies is told of calls, and limits those about keys
+     * @param node must outlive the handler
+     * @param bcryptCost the cost factor for new password hashes
+     * @param certificateUser maps a client certificate to a user name, if it identifies one
+     * @param policies audits all requests and rate-limits key requests
      */
     public static HttpHandler of(
             Node node,

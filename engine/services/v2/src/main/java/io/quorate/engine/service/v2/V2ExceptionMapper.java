@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Turns whatever a resource throws into etcd's answers. */
+/** Maps exceptions from the resources to etcd's error responses. */
 final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v2");
 
@@ -41,7 +41,7 @@ final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
             default -> {
                 LOG.log(
                         Level.WARNING,
-                        "failed to serve a request of the v2 API",
+                        "failed to serve v2 API request",
                         LogFields.of("error", String.valueOf(thrown.getMessage())));
                 yield responses.error(500, "Internal Server Error");
             }
@@ -49,7 +49,7 @@ final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
     }
 
     private static Response notAllowed(Set<String> allowed) {
-        // What can be got is answered to HEAD, though Jersey does not say so.
+        // Jersey serves HEAD wherever it serves GET, but does not list it.
         String methods =
                 Stream.of("HEAD", "GET", "PUT", "POST", "DELETE")
                         .filter(method -> allowed.contains(method.replace("HEAD", "GET")))

@@ -4,9 +4,9 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 
-/** How a server finds the v2 API. */
+/** Registers the v2 API as an HTTP extension. */
 public final class V2Extension implements HttpExtension {
-    /** For {@link java.util.ServiceLoader}. */
+    /** Called by {@link java.util.ServiceLoader}. */
     public V2Extension() {}
 
     @Override

@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Sessions that were recorded with the real etcd 3.4: each request is answered to the letter. */
+/** Replays sessions recorded against etcd 3.4 and requires identical responses. */
 class RecordedSessionTest {
     private static final String REQUEST = "> ";
     private static final Pattern FIRST_LETTER = Pattern.compile("(?<= /v2/keys/)\\w");
@@ -31,7 +31,7 @@ class RecordedSessionTest {
         replay(file, UnaryOperator.identity());
     }
 
-    /** A key with an escape in it is the same key, but does not take the shortcut. */
+    /** A percent-encoded key denotes the same key, but does not take the fast path. */
     @ParameterizedTest
     @ValueSource(strings = {"keys.session", "auth.session"})
     void jerseyResourceMatchesFastPath(String file) throws IOException {
@@ -46,7 +46,7 @@ class RecordedSessionTest {
 
     private static void replay(String file, UnaryOperator<String> rewrite) throws IOException {
         List<Executable> checks = new ArrayList<>();
-        // The clock stands still, so that what is left of a life is the same on any machine.
+        // Use a fixed clock, so that remaining TTLs are deterministic.
         try (TestMember member =
                 new TestMember(RequestPolicies.NONE, InstantSource.fixed(Instant.now()))) {
             String request = "";

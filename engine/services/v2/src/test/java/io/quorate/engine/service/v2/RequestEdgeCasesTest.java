@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Timeout;
 
 import java.util.concurrent.FutureTask;
 
-/** Requests that no session holds, for their header fields or for their size. */
+/** Tests requests whose headers or size the recorded sessions cannot express. */
 @Timeout(60)
 class RequestEdgeCasesTest {
     @AutoClose private final TestMember member = new TestMember();
@@ -23,7 +23,7 @@ class RequestEdgeCasesTest {
         }
     }
 
-    /** A character is a byte here, as connections read them. */
+    /** Each character represents one byte, as read from a connection. */
     @Test
     void redirectKeepsQueryAndEscapesItLikeGo() {
         TestMember.Reply moved = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");

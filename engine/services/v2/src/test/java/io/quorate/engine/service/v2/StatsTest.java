@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A member alone; what goes between members is the matter of {@code AppendStatisticsTest}. */
+/**
+ * Tests the statistics of a single member. {@code AppendStatisticsTest} covers traffic between
+ * members.
+ */
 class StatsTest {
     private static final String TIME = "\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+Z\"";
 

@@ -28,7 +28,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A member of its own in the heap, and the v2 API on it without a network. */
+/** A single in-memory member whose v2 API is called without a network. */
 public final class TestMember implements AutoCloseable {
     public final Node node;
     private final HttpHandler api;
@@ -70,9 +70,11 @@ public final class TestMember implements AutoCloseable {
     }
 
     /**
-     * Sends {@code METHOD[@USER:PASSWORD] PATH [BODY]}; a body in braces is JSON, others forms.
+     * Sends {@code METHOD[@USER:PASSWORD] PATH [BODY]}. A body that starts with a brace is sent as
+     * JSON, any other as a form.
      *
-     * @param extraHeaders names and values of header fields that count before all others
+     * @param extraHeaders alternating header names and values, which take precedence over the
+     *     defaults
      */
     public Reply send(String line, String... extraHeaders) {
         String[] parts = line.split(" ", 3);
@@ -105,13 +107,13 @@ public final class TestMember implements AutoCloseable {
         node.close();
     }
 
-    /** An answer, as a client sees it. */
+    /** Records a response. */
     public static final class Reply implements HttpResponseWriter {
         public final BlockingQueue<String> chunks = new LinkedBlockingQueue<>();
         public HttpRequestListener call;
         public ResponseHead head;
 
-        /** All of an answer that does not go on. */
+        /** Returns the body of a non-streaming response. */
         public String body() {
             return chunks.remove();
         }
@@ -120,7 +122,7 @@ public final class TestMember implements AutoCloseable {
             return chunks.poll(30, TimeUnit.SECONDS);
         }
 
-        /** The value of a header field; empty for none. */
+        /** Returns the value of a header, or an empty string. */
         public String header(String name) {
             return new String(head.fields().encodeHttp1(), StandardCharsets.ISO_8859_1)
                     .lines()
@@ -132,7 +134,7 @@ public final class TestMember implements AutoCloseable {
 
         @Override
         public void addHeaders(HeaderFields fields) {
-            throw new AssertionError("added by the connection");
+            throw new AssertionError("only the connection adds headers");
         }
 
         @Override

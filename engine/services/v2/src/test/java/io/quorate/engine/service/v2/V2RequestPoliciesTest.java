@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Requests of the v2 API stand in the audit log too, and have the same limits. */
+/** Tests audit logging and rate limiting of v2 requests. */
 @Timeout(60)
 class V2RequestPoliciesTest {
     private final List<String> records = new ArrayList<>();

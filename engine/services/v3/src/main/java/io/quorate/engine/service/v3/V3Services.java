@@ -39,8 +39,8 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * All services of the v3 API over one replica, ready for any server that runs {@code io.grpc}
- * services and gives each call a thread that may wait.
+ * Creates all services of the v3 API for one node. They run on any {@code io.grpc} server that
+ * gives each call a thread that may block.
  */
 public final class V3Services {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -48,13 +48,13 @@ public final class V3Services {
     private V3Services() {}
 
     /**
-     * The services by their wire names (GS-01), each behind the same chain: slow calls are logged,
-     * calls are counted, then a call may be turned away, then it is served on behalf of whose token
-     * it carries (GS-10, GS-12).
+     * Creates the services, each behind the same interceptor chain. From the outside in:
+     * slow-request logging, metrics, admission checks, authentication, audit logging and rate
+     * limits.
      *
-     * @param node outlives the services
-     * @param policies is told of calls, and limits them
-     * @param metrics where the rows of every method appear at once (ME-37), and the quota (ME-08)
+     * @param node must outlive the services
+     * @param policies the audit trail and rate limits
+     * @param metrics receives the metrics of every method and the quota gauge immediately
      */
     public static List<ServerServiceDefinition> create(
             Node node, ServiceSettings settings, RequestPolicies policies, MetricRegistry metrics) {
@@ -67,7 +67,7 @@ public final class V3Services {
         List<ServerServiceDefinition> services =
                 services(node, authenticator, settings, metrics, timer);
         LongSupplier clock = System::nanoTime;
-        // The last is the outermost.
+        // The last interceptor is the outermost.
         List<ServerInterceptor> chain = new ArrayList<>();
         policies.limits()
                 .ifPresent(limits -> chain.add(new RateLimitInterceptor(limits, authenticator)));
@@ -94,13 +94,13 @@ public final class V3Services {
                 .toList();
     }
 
-    /** As above, for calls that nobody looks at. */
+    /** Creates the services without auditing or rate limits. */
     public static List<ServerServiceDefinition> create(
             Node node, ServiceSettings settings, MetricRegistry metrics) {
         return create(node, settings, RequestPolicies.NONE, metrics);
     }
 
-    /** Its thread is there only while something is planned, so nobody has to end it. */
+    /** Creates a timer whose thread exits when idle, so that it needs no shutdown. */
     private static ScheduledExecutorService newTimer() {
         var timer =
                 new ScheduledThreadPoolExecutor(

@@ -51,7 +51,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A call is open by JSON when it is open by gRPC, and closed with the same words. */
+/**
+ * Checks that the JSON gateway and gRPC allow the same calls and reject the others with the same
+ * errors.
+ */
 @Timeout(120)
 final class GatewayAuthorizationTest {
     private static final Pattern ERROR =
@@ -59,7 +62,8 @@ final class GatewayAuthorizationTest {
     private static final Pattern CANCELED = Pattern.compile("\"cancel_reason\":\"([^\"]*)\"");
 
     /**
-     * Where an empty request would be refused before anybody asks whose it is, or never answered.
+     * Request bodies for methods that would reject an empty request before checking credentials, or
+     * never respond to it.
      */
     private static final Map<String, String> REQUESTS =
             Map.ofEntries(
@@ -113,7 +117,7 @@ final class GatewayAuthorizationTest {
         assertFalse(server.failure.isDone(), "the member failed");
     }
 
-    /** The user "u" may read and write "a". */
+    /** Enables auth. The user "u" can read and write the key "a". */
     private void enableAuth() throws Exception {
         for (String call :
                 List.of(
@@ -156,12 +160,12 @@ final class GatewayAuthorizationTest {
         }
         assertEquals(
                 String.join("\n", lines(grpcOutcomes)), String.join("\n", lines(gatewayOutcomes)));
-        // The table says something: most calls are closed to most callers.
+        // Guard against a vacuous comparison: most calls must be denied.
         long allowed =
                 gatewayOutcomes.values().stream().filter(outcome -> outcome.equals("0 ")).count();
         assertTrue(
                 allowed < gatewayOutcomes.size() / 4,
-                allowed + " of " + gatewayOutcomes.size() + " are open");
+                allowed + " of " + gatewayOutcomes.size() + " are allowed");
     }
 
     private static List<String> lines(Map<String, String> table) {
@@ -176,7 +180,10 @@ final class GatewayAuthorizationTest {
         return token.group(1);
     }
 
-    /** Code and text of what a call is answered with; a watch is refused within its answer. */
+    /**
+     * Returns the status code and message of a call. A watch reports its rejection inside the
+     * response.
+     */
     private String callGateway(String path, String request, String token) throws Exception {
         String response = firstChunk(path, request, token);
         Matcher rejection = ERROR.matcher(response);
@@ -200,7 +207,7 @@ final class GatewayAuthorizationTest {
         }
     }
 
-    /** A client that wants to know how its answer begins. */
+    /** Captures the first chunk of a response. */
     private static final class FirstChunkReply implements HttpResponseWriter {
         final CompletableFuture<String> text = new CompletableFuture<>();
 

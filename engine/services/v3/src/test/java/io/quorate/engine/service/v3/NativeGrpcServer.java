@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Services on a free loopback port as a member serves them. */
+/** Serves gRPC services on a free loopback port with the production HTTP/2 stack. */
 public final class NativeGrpcServer implements AutoCloseable {
     private final AtomicReference<GrpcEndpoint> mount = new AtomicReference<>();
     private final HttpListener listener;

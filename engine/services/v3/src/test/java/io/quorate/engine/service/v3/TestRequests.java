@@ -16,7 +16,7 @@ import io.quorate.api.proto.TxnRequest;
 
 import org.junit.jupiter.api.function.Executable;
 
-/** Short words for requests and for what must be refused. */
+/** Request factories and assertions for the service tests. */
 public final class TestRequests {
     public static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
 

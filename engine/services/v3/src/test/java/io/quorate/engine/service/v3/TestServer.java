@@ -27,7 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/** A running member in memory whose services are hosted by grpc-java, and a client of it. */
+/** An in-memory member whose services are hosted by grpc-java, with client stubs. */
 public final class TestServer implements AutoCloseable {
     static final String CLIENT_URL = "http://127.0.0.1:2379";
     static final String PEER_URL = "http://127.0.0.1:2380";
@@ -92,7 +92,7 @@ public final class TestServer implements AutoCloseable {
                 .build();
     }
 
-    /** The /metrics page. */
+    /** Returns the metrics in the Prometheus text format. */
     public String metricsText() {
         StringBuilder text = new StringBuilder();
         try {

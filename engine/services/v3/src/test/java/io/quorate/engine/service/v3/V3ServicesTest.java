@@ -50,7 +50,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 
-/** The services around the keys, and those that are not there yet. */
+/** Tests service registration, health, status, hashes, the member list and call metrics. */
 class V3ServicesTest {
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
 

@@ -24,7 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** One watch call of a client that takes as many messages as it is told to. */
+/** A client for one Watch RPC, with manual flow control. */
 public final class WatchClient implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 30;
 
@@ -32,13 +32,15 @@ public final class WatchClient implements AutoCloseable {
     private final BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
     private final ClientCall<WatchRequest, WatchResponse> call;
 
-    /** Takes all that comes. */
+    /** Opens a call that accepts any number of messages. */
     public WatchClient(ManagedChannel channel) {
         this(channel, new Metadata(), Integer.MAX_VALUE);
     }
 
     /**
-     * @param messages how many to take until {@link #request(int)}
+     * Opens a call.
+     *
+     * @param messages how many messages to accept until {@link #request(int)} is called
      */
     public WatchClient(ManagedChannel channel, Metadata metadata, int messages) {
         call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
@@ -105,14 +107,14 @@ public final class WatchClient implements AutoCloseable {
     public WatchResponse next() {
         try {
             WatchResponse message = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            assertNotNull(message, () -> "no message; the call: " + ended.getNow(null));
+            assertNotNull(message, () -> "no message received; call status: " + ended.getNow(null));
             return message;
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
     }
 
-    /** The next message, such as {@code 0 created @1}. */
+    /** Returns the next message in a compact form, such as {@code 0 created @1}. */
     public String read() {
         return format(next());
     }
@@ -170,6 +172,6 @@ public final class WatchClient implements AutoCloseable {
 
     @Override
     public void close() {
-        call.cancel("the test ends", null);
+        call.cancel("test finished", null);
     }
 }

@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Changes users and roles and turns auth on and off, without looking at what is there: much of it
- * is refused, by all members alike or they will differ. Knows as whom clients call.
+ * Randomly changes users and roles, and enables and disables authentication. Many commands are
+ * rejected, which must happen identically on all members. Also supplies the credentials of the
+ * other clients.
  */
 final class AuthWorkload {
     private static final byte[] NO_RANGE_END = {};
@@ -39,14 +40,14 @@ final class AuthWorkload {
         stopped = true;
     }
 
-    /** Commands that were done, as far as somebody was told so. */
+    /** Returns the number of acknowledged commands. */
     long changes() {
         return changes;
     }
 
     /**
-     * As whom a client calls at a member: as somebody with a simple token does, or now and then
-     * with a revision from before the last change, as somebody with a token of another kind.
+     * Returns a client's credentials at a member. They usually have the current auth revision, as
+     * with a simple token, and occasionally a stale one, as with a JWT.
      */
     Caller caller(int client, Node node) {
         if (!node.state().auth().enabled()) {
@@ -75,7 +76,7 @@ final class AuthWorkload {
 
         @Override
         public String toString() {
-            return "the administrator acts";
+            return "auth workload: next action";
         }
     }
 
@@ -107,11 +108,13 @@ final class AuthWorkload {
 
         @Override
         public String toString() {
-            return "the administrator at %s: %s".formatted(incarnation, command);
+            return "auth workload at %s: %s"
+                    .formatted(incarnation, command)
+                    .formatted(incarnation, command);
         }
     }
 
-    /** More of what makes than of what ends, so that there is something to end. */
+    /** Favours additions over deletions, so that there is something to delete. */
     private AuthCommand randomCommand() {
         String user = user(random.nextInt(USERS));
         String role = "r" + random.nextInt(2);
@@ -135,7 +138,7 @@ final class AuthWorkload {
         };
     }
 
-    /** Mostly over all that clients use. */
+    /** Returns a permission that usually covers all keys of the workload. */
     private Optional<Permission> permission() {
         int type = random.nextInt(3) == 0 ? random.nextInt(2) : Permission.READWRITE;
         byte[] key = RegisterWorkload.bytes("k");

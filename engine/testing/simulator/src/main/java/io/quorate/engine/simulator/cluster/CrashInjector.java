@@ -15,6 +15,8 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +64,7 @@ public final class CrashInjector {
         private boolean listsItself;
         // 0 while no snapshot is being installed.
         private long snapshotIndex;
-        private Step snapshotStep;
+        private @Nullable Step snapshotStep;
     }
 
     CrashInjector(SimulatedCluster cluster, long seed) {

@@ -5,8 +5,8 @@ import io.quorate.engine.simulator.trace.EventTrace;
 import java.util.PriorityQueue;
 
 /**
- * What is going to happen, by simulated time; what is due at the same moment happens in the order
- * in which it was planned, so that a run depends on its seed alone.
+ * A discrete-event scheduler with a simulated clock. Events with the same time run in the order in
+ * which they were scheduled, so a run depends only on its seed.
  */
 final class EventScheduler {
     private final PriorityQueue<Event> queue = new PriorityQueue<>();
@@ -19,24 +19,24 @@ final class EventScheduler {
         this.trace = trace;
     }
 
-    /** Simulated nanoseconds since the start. */
+    /** Returns the simulated time since the start, in nanoseconds. */
     long now() {
         return now;
     }
 
-    /** Events so far. */
+    /** Returns the number of events executed so far. */
     long eventCount() {
         return eventCount;
     }
 
-    /** Plans something for the world at large. */
+    /** Schedules an event that belongs to no member. */
     void schedule(long nanos, Action action) {
         scheduleAt(now + nanos, null, action);
     }
 
     /**
-     * Plans something for one life of a member: it does not happen when the life is over, and waits
-     * while it is paused.
+     * Schedules an event for an incarnation. It is dropped if the incarnation has crashed, and
+     * delayed while it is paused.
      */
     void schedule(long nanos, NodeIncarnation incarnation, Action action) {
         scheduleAt(now + nanos, incarnation, action);
@@ -46,7 +46,7 @@ final class EventScheduler {
         queue.add(new Event(time, nextSequence++, incarnation, action));
     }
 
-    /** Lets the next thing happen. */
+    /** Runs the next event. */
     void step() {
         Event event = queue.remove();
         now = Math.max(now, event.time);
@@ -67,11 +67,14 @@ final class EventScheduler {
         event.action.run();
     }
 
-    /** Something that happens. Its text is made only when a trace is printed. */
+    /** The action of an event. Its {@code toString} is called only when a trace is printed. */
     interface Action {
         void run();
 
-        /** Whose it is, when it comes to a member from outside; 0 for what is its own. */
+        /**
+         * Returns the ID of the peer or client that caused the event, or 0 if it is internal to the
+         * member.
+         */
         default long source() {
             return 0;
         }

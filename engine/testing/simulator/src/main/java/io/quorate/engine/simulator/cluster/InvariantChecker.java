@@ -14,8 +14,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Knows everything and checks, after each turn of each loop, what Raft promises (Ongaro's
- * dissertation, figure 3.2), and that equal logs give equal states.
+ * Checks Raft's safety properties (dissertation, figure 3.2) against a global view after every
+ * iteration of every loop, and checks that equal logs produce equal states.
  */
 final class InvariantChecker {
     private final Map<Vote, Long> votes = new HashMap<>();
@@ -23,7 +23,7 @@ final class InvariantChecker {
     private final Map<Long, NodeIncarnation> leaders = new HashMap<>();
     private final Map<Position, Content> entries = new HashMap<>();
     private final Map<Long, StateAt> states = new HashMap<>();
-    // By index.
+    // By index: the term of each committed entry, and the term in which it was committed.
     private long[] entryTerm = new long[1024];
     private long[] commitTerm = new long[1024];
     private long committed;
@@ -36,14 +36,14 @@ final class InvariantChecker {
 
     private record StateAt(long hash, long term, String member) {}
 
-    /** Highest index known to be committed by anybody. */
+    /** Returns the highest index that any member has committed. */
     long committed() {
         return committed;
     }
 
     /**
-     * A member says whom it votes for (Raft §5.2). A candidate's vote for itself is not certain
-     * yet: it counts once it is durable, which shows when the candidate leads.
+     * Checks an outgoing vote request or vote (Raft §5.2). A candidate's own vote counts only once
+     * it is durable, so it is recorded when the candidate becomes leader.
      */
     void onSend(NodeIncarnation incarnation, Message message) {
         if (message.type() == MessageType.VOTE) {
@@ -55,18 +55,20 @@ final class InvariantChecker {
     }
 
     /**
-     * A candidate must not forget that it asked for votes, or it may be elected in that term again.
+     * A candidate's term must be durable before it requests votes, or it could be elected twice in
+     * that term.
      */
     private static void checkVoteRequestIsDurable(NodeIncarnation incarnation, long term) {
         HardState durable = incarnation.machine().disk().log().hardState;
         if (durable.term() < term) {
             throw new InvariantViolationError(
-                    "asks for votes too soon: %s, in term %d, with %s on its disk"
+                    "vote request before fsync: %s, in term %d, with %s on its disk"
+                            .formatted(incarnation, term, durable)
                             .formatted(incarnation, term, durable));
         }
     }
 
-    /** A life begins: it must know what the lives before it have told others. */
+    /** Checks that a restarted member remembers the last vote that it sent. */
     void onStart(NodeIncarnation incarnation) {
         Vote lastVote = lastVotes.get(incarnation.machine().id());
         HardState stored = incarnation.log().hardState();
@@ -77,7 +79,9 @@ final class InvariantChecker {
                                     && stored.vote() != votes.get(lastVote).longValue();
             if (lostVote) {
                 throw new InvariantViolationError(
-                        "forgotten vote: %s begins with %s, but has voted for %x in term %d"
+                        "lost vote: %s starts with %s, but has voted for %x in term %d"
+                                .formatted(
+                                        incarnation, stored, votes.get(lastVote), lastVote.term())
                                 .formatted(
                                         incarnation, stored, votes.get(lastVote), lastVote.term()));
             }
@@ -95,11 +99,13 @@ final class InvariantChecker {
         }
     }
 
-    /** A read that began when so much was committed is to be answered (Raft §6.4). */
+    /** Checks that a read sees everything that was committed when it began (dissertation §6.4). */
     void checkRead(NodeIncarnation incarnation, long committedBefore) {
         if (incarnation.node().appliedIndex() < committedBefore) {
             throw new InvariantViolationError(
-                    "stale read: %s has applied %d only, and %d was committed before the read began"
+                    "stale read: %s has applied only %d, but %d was committed before the read began"
+                            .formatted(
+                                    incarnation, incarnation.node().appliedIndex(), committedBefore)
                             .formatted(
                                     incarnation,
                                     incarnation.node().appliedIndex(),
@@ -107,7 +113,7 @@ final class InvariantChecker {
         }
     }
 
-    /** An entry is written to a log. */
+    /** Checks the log matching property for an appended entry. */
     void onAppend(NodeIncarnation incarnation, LogEntry entry, long termBefore) {
         checkSingleConfChange(incarnation, entry);
         Content content =
@@ -115,12 +121,13 @@ final class InvariantChecker {
         Content first = entries.putIfAbsent(new Position(entry.index(), entry.term()), content);
         if (first != null && !first.equals(content)) {
             throw new InvariantViolationError(
-                    "log matching: %s has another entry %d of term %d than somebody before: %s, %s"
+                    "log matching: %s has an entry %d of term %d that differs from another member's: %s, %s"
+                            .formatted(incarnation, entry.index(), entry.term(), content, first)
                             .formatted(incarnation, entry.index(), entry.term(), content, first));
         }
     }
 
-    /** A leader adds no membership change before it has applied the one before. */
+    /** A leader must not append a membership change before it has applied the previous one. */
     private static void checkSingleConfChange(NodeIncarnation incarnation, LogEntry entry) {
         incarnation.membershipChanges.tailSet(entry.index(), true).clear();
         if (entry.type() == EntryType.NORMAL.ordinal()) {
@@ -131,20 +138,23 @@ final class InvariantChecker {
         Long before = incarnation.membershipChanges.floor(entry.index());
         if (appendedAsLeader && before != null && before > node.appliedIndex()) {
             throw new InvariantViolationError(
-                    "two membership changes at once: %s, which has applied %d, adds one at %d after one at %d"
+                    "concurrent membership changes: %s, which has applied %d, appends one at %d after one at %d"
+                            .formatted(incarnation, node.appliedIndex(), entry.index(), before)
                             .formatted(incarnation, node.appliedIndex(), entry.index(), before));
         }
         incarnation.membershipChanges.add(entry.index());
     }
 
-    /** A life has taken a turn. */
+    /** Checks a member after an iteration of one of its loops. */
     void observe(NodeIncarnation incarnation) {
         Node node = incarnation.node();
         long term = node.term();
         long commit = node.committedIndex();
         if (term < incarnation.term || commit < incarnation.commit) {
             throw new InvariantViolationError(
-                    "%s went back: term %d to %d, commit %d to %d"
+                    "%s regressed: term %d to %d, commit %d to %d"
+                            .formatted(
+                                    incarnation, incarnation.term, term, incarnation.commit, commit)
                             .formatted(
                                     incarnation,
                                     incarnation.term,
@@ -162,8 +172,9 @@ final class InvariantChecker {
         }
         incarnation.currentLeaderTerm = node.leader() == node.memberId() ? term : 0;
         incarnation.commit = commit;
-        // The first members' entries count as committed before they are written. A follower may
-        // have others in its log still: what replaces entries waits until those are durable.
+        // Bootstrap entries count as committed before they are written. A follower's log may also
+        // still hold stale entries, because a truncating write waits until earlier writes are
+        // durable.
         boolean behind = incarnation.log().wasRolledBack() || incarnation.currentLeaderTerm == 0;
         long stored = behind ? node.appliedIndex() : commit;
         long written = Math.min(stored, incarnation.log().lastIndex());
@@ -178,14 +189,15 @@ final class InvariantChecker {
         }
     }
 
-    /** A leader commits entries of its own term by counting; all others come along (§5.4.2). */
+    /** A leader may advance its commit index only to an entry of its own term (Raft §5.4.2). */
     private static void checkCommitsOwnTerm(NodeIncarnation incarnation, long term, long commit) {
         LogImage log = incarnation.log().image();
         if (commit > log.baseIndex
                 && commit <= incarnation.log().lastIndex()
                 && log.term(commit) != term) {
             throw new InvariantViolationError(
-                    "counted an older term: %s leads term %d and commits entry %d of term %d"
+                    "committed an older term by counting: %s leads term %d and commits entry %d of term %d"
+                            .formatted(incarnation, term, commit, log.term(commit))
                             .formatted(incarnation, term, commit, log.term(commit)));
         }
     }
@@ -251,8 +263,8 @@ final class InvariantChecker {
                                     applied,
                                     incarnation.machine().disk().log().lastIndex()));
         }
-        // What a compaction takes away goes bit by bit, at each member in its own time; the last of
-        // it may wait for space.
+        // Members compact incrementally and at different times, and the last step may wait for disk
+        // space.
         var stateMachine = incarnation.node().state();
         if (stateMachine.isCompactionPending() || stateMachine.uncommittedBytes() > 0) {
             return;

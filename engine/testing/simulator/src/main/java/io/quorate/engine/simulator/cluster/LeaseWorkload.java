@@ -13,9 +13,9 @@ import java.util.concurrent.CompletionException;
 import java.util.random.RandomGenerator;
 
 /**
- * Clients that are granted leases, hang a key on each, renew some for a while, and revoke some. No
- * lease that was granted or renewed ends before its time, by the slowest reading of all clocks; in
- * the end all of them do, and their keys with them (T13).
+ * Clients that grant leases, attach a key to each, renew some for a while and revoke some. Checks
+ * that no granted or renewed lease expires early, allowing for clock drift and jumps. In the end
+ * all leases must expire and their keys must be deleted.
  */
 final class LeaseWorkload {
     private static final String KEY_PREFIX = "lease";
@@ -38,7 +38,7 @@ final class LeaseWorkload {
         scheduleNext();
     }
 
-    /** From now on none is granted or renewed. */
+    /** Stops granting and renewing leases. */
     void stop() {
         stopped = true;
     }
@@ -59,11 +59,11 @@ final class LeaseWorkload {
 
         @Override
         public String toString() {
-            return "a client wants a lease";
+            return "lease workload: grant";
         }
     }
 
-    /** What a client knows of its lease. */
+    /** A client's view of its lease. */
     private static final class TrackedLease {
         private final long id;
         private final long seconds;
@@ -123,7 +123,7 @@ final class LeaseWorkload {
 
         @Override
         public String toString() {
-            return "a client looks after lease " + lease.id;
+            return "lease workload: renew or revoke lease " + lease.id;
         }
     }
 
@@ -152,7 +152,7 @@ final class LeaseWorkload {
         }
     }
 
-    /** A watch saw that this key is gone. */
+    /** Called when a watch reports that a key was deleted. */
     void keyDeleted(String key) {
         TrackedLease lease = leasesByKey.remove(key);
         if (lease == null || lease.revoked || !lease.acknowledged) {
@@ -162,7 +162,11 @@ final class LeaseWorkload {
         double jumped = cluster.totalClockJumps() - lease.clockJumpsAtRenewal;
         if (elapsed + jumped < lease.seconds * SECOND) {
             throw new InvariantViolationError(
-                    "lease %d of %d s ended %d ms after it was granted or renewed"
+                    "lease %d with a TTL of %d s expired %d ms after it was granted or renewed"
+                            .formatted(
+                                    lease.id,
+                                    lease.seconds,
+                                    (cluster.scheduler().now() - lease.validFrom) / MILLI)
                             .formatted(
                                     lease.id,
                                     lease.seconds,
@@ -188,7 +192,8 @@ final class LeaseWorkload {
         Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
         if (cause != null && !(cause instanceof EtcdException)) {
             throw cluster.report(
-                    new InvariantViolationError("a client was told of " + cause, cause));
+                    new InvariantViolationError(
+                            "a client received an unexpected error: " + cause, cause));
         }
     }
 }

@@ -12,11 +12,13 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The place of one member: its name, its disk, and the life that it leads, if any. */
+/** The host of one member: its name, its disk and its running incarnation, if any. */
 final class Machine {
     private final SimulatedCluster cluster;
     private final String name;
@@ -24,10 +26,10 @@ final class Machine {
     private final Optional<ExistingCluster> join;
     private final long id;
     private int starts;
-    private NodeIncarnation incarnation;
+    private @Nullable NodeIncarnation incarnation;
     private boolean retired;
 
-    /** Revision that its watch has come to; the first one has no events. */
+    /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
     long watchedRevision = 1;
 
     Machine(SimulatedCluster cluster, String name, long id, Optional<ExistingCluster> join) {
@@ -52,7 +54,7 @@ final class Machine {
         return name;
     }
 
-    /** Id of the member. */
+    /** Returns the member ID. */
     long id() {
         return id;
     }
@@ -61,7 +63,7 @@ final class Machine {
         return disk;
     }
 
-    /** The present life; null while the machine is down. */
+    /** Returns the running incarnation, or null if the machine is down. */
     NodeIncarnation incarnation() {
         return incarnation;
     }
@@ -70,12 +72,12 @@ final class Machine {
         return incarnation != null;
     }
 
-    /** Whether its member was removed for good. */
+    /** Returns whether the member was permanently removed. */
     boolean isRetired() {
         return retired;
     }
 
-    /** Whether the member was added to a running cluster. */
+    /** Returns whether the member was added to a running cluster. */
     boolean isJoiner() {
         return join.isPresent();
     }
@@ -90,8 +92,8 @@ final class Machine {
     }
 
     /**
-     * Starts the replica as the server does: only a first start uses the initial cluster, and it
-     * runs the checks of {@link FirstStartValidator}.
+     * Starts the node as the server does: only a first start uses the initial cluster, and it runs
+     * the checks of {@link FirstStartValidator}.
      */
     Node startNode(
             RaftLog log,
@@ -150,7 +152,7 @@ final class Machine {
                 .findFirst();
     }
 
-    /** The power fails, if it was on. */
+    /** Simulates a power failure if the machine is up. */
     void crash() {
         if (incarnation == null) {
             return;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** Makes things go wrong, and changes the cluster meanwhile. */
+/** Injects random faults and membership changes. */
 public final class Nemesis {
     private static final long MILLI = 1_000_000;
     private static final int MAX_MACHINES = 12;
@@ -24,7 +24,9 @@ public final class Nemesis {
         this.random = cluster.random();
     }
 
-    /** What may go wrong, and how often in an average world. */
+    /**
+     * The fault types, with their average weights. The order of the constants affects every run.
+     */
     public enum Fault {
         CRASH(10),
         CRASH_ALL(2),
@@ -106,7 +108,7 @@ public final class Nemesis {
         return (10 + random.nextInt(random.nextBoolean() ? 500 : 6000)) * MILLI;
     }
 
-    /** Longer than it takes to elect somebody else, most likely. */
+    /** Returns a duration that is usually long enough to elect a new leader. */
     private long longDuration() {
         return (2500 + random.nextInt(3500)) * MILLI;
     }
@@ -126,7 +128,8 @@ public final class Nemesis {
             case PAUSE -> victim.incarnation().pause(duration());
             case PAUSE_LEADER -> leader.incarnation().pause(duration());
             case PAUSE_LEADER_IN_READ_ROUND -> {
-                // It wakes up to answers from before another member took over, which must be awake.
+                // The leader should resume to responses that predate a new leader, which needs the
+                // others to be running.
                 if (up.stream().noneMatch(machine -> machine.incarnation().isPaused())) {
                     leader.incarnation().pauseInNextReadRound(longDuration());
                 }
@@ -134,7 +137,7 @@ public final class Nemesis {
             case PARTITION -> partition();
             case ISOLATE_LEADER -> isolate(leader);
             case ISOLATE_STARVED_LEADER -> {
-                // It answers, but hardly notices how time goes by, nor that it is alone.
+                // The leader keeps serving, but barely ticks and so does not notice the partition.
                 leader.incarnation().starveTicks(duration());
                 isolate(leader);
             }
@@ -168,7 +171,10 @@ public final class Nemesis {
         }
     }
 
-    /** A new leader finds the disks of the others busy, so that it leads before it commits. */
+    /**
+     * Sometimes stalls the followers' disks after an election, so that the new leader cannot commit
+     * for a while.
+     */
     void onElected(Machine leader) {
         if (stopped || random.nextInt(100) >= cluster.settings().busyElectionPercent()) {
             return;
@@ -180,7 +186,10 @@ public final class Nemesis {
         }
     }
 
-    /** Lets a new member talk to the others before its first log record is durable, sometimes. */
+    /**
+     * Sometimes stalls or fills a new member's disk, so that it contacts its peers before its first
+     * log record is durable.
+     */
     void delayFirstWrite(Machine machine) {
         switch (random.nextInt(4)) {
             case 0 -> machine.disk().stall(duration());
@@ -193,7 +202,7 @@ public final class Nemesis {
         }
     }
 
-    /** Clears what alarms there are, until there are none. */
+    /** Disarms alarms repeatedly until none is left. */
     private record Disarm(SimulatedCluster cluster) implements EventScheduler.Action {
         @Override
         public void run() {
@@ -204,7 +213,7 @@ public final class Nemesis {
 
         @Override
         public String toString() {
-            return "---- alarms are cleared";
+            return "---- disarm alarms";
         }
     }
 
@@ -224,7 +233,7 @@ public final class Nemesis {
 
         @Override
         public String toString() {
-            return machine.name() + ": the power fails in a write";
+            return machine.name() + ": power failure during a write";
         }
     }
 
@@ -291,7 +300,7 @@ public final class Nemesis {
 
         @Override
         public String toString() {
-            return "---- the network is whole";
+            return "---- heal the network";
         }
     }
 
@@ -307,7 +316,7 @@ public final class Nemesis {
         cluster.scheduler().schedule(duration(), new Join(cluster, name, id));
     }
 
-    /** The new member starts once the cluster knows it, if it ever does. */
+    /** Starts the new member if the cluster has applied its addition. */
     private record Join(SimulatedCluster cluster, String name, long id)
             implements EventScheduler.Action {
         @Override
@@ -317,7 +326,7 @@ public final class Nemesis {
 
         @Override
         public String toString() {
-            return name + ": joins if it may";
+            return name + ": joins if it was added";
         }
     }
 

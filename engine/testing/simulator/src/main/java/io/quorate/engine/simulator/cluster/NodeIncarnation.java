@@ -21,8 +21,8 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * One life of a member, from its start to its crash: the real replica, whose clock, ticks and loops
- * the simulation moves.
+ * One run of a member, from its start to its crash: a real {@link Node} whose clocks, ticks and
+ * event loops the simulator drives.
  */
 final class NodeIncarnation implements NodeListener, Workers {
     private static final long MICRO = 1_000;
@@ -43,16 +43,16 @@ final class NodeIncarnation implements NodeListener, Workers {
     private long clockOffset;
     private Instant wall;
     private long pausedUntil;
-    // 0 for not at all.
+    // The duration of the pause, or 0 for none.
     private long pauseAtNextReadRound;
     private boolean crashed;
     private long slowUntil;
     private long starvedUntil;
 
-    // Snapshots on their way into it. Meanwhile its log is not what it has committed.
+    // The number of snapshots being received. Meanwhile the log may not match the commit index.
     int snapshotInstalls;
 
-    // What the judge knows of this life.
+    // State of the invariant checker for this incarnation.
     long term;
     long commit;
     long checkedIndex;
@@ -87,7 +87,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         wake();
     }
 
-    /** Checks what the replica has derived from its storage, before it takes a turn. */
+    /** Checks what the member has recovered from its storage, before any of its loops runs. */
     private void checkStart() {
         checkStateGauges();
         boolean learner =
@@ -172,7 +172,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     // ---- time
 
-    /** The member's own monotonic clock, which does not run as others do. */
+    /** Returns the member's monotonic clock, which drifts relative to the other members' clocks. */
     long nanoTime() {
         return (long) ((cluster.scheduler().now() - startTime) * clockRate) + clockOffset;
     }
@@ -182,12 +182,12 @@ final class NodeIncarnation implements NodeListener, Workers {
         cluster.clockJumped(nanos);
     }
 
-    /** What this member takes for the time. */
+    /** Returns the member's wall-clock time. */
     Instant wallClock() {
         return wall.plusNanos(cluster.scheduler().now() - startTime);
     }
 
-    /** Somebody sets the time of day; nothing that lasts may notice. */
+    /** Steps the wall clock. No timeout or TTL may be affected. */
     void stepWallClock(long seconds) {
         wall = wall.plusSeconds(seconds);
     }
@@ -196,17 +196,20 @@ final class NodeIncarnation implements NodeListener, Workers {
         return cluster.scheduler().now() < pausedUntil;
     }
 
-    /** Nothing of the member runs before then; what comes meanwhile waits. */
+    /** Pauses the whole member for the given time. Incoming events are delayed. */
     void pause(long nanos) {
         pausedUntil = Math.max(pausedUntil, cluster.scheduler().now() + nanos);
     }
 
-    /** Pauses when it has asked the others for its next reads: their answers find it paused. */
+    /**
+     * Pauses the member when it next sends ReadIndex heartbeats, so that the responses arrive
+     * during the pause.
+     */
     void pauseInNextReadRound(long nanos) {
         pauseAtNextReadRound = nanos;
     }
 
-    /** It asks another member whether it still leads. */
+    /** Called when the member sends a heartbeat for a ReadIndex round. */
     void onReadHeartbeat() {
         if (pauseAtNextReadRound > 0) {
             cluster.scheduler().schedule(0, new Pause(this, pauseAtNextReadRound));
@@ -222,25 +225,25 @@ final class NodeIncarnation implements NodeListener, Workers {
 
         @Override
         public String toString() {
-            return incarnation + ": pauses while answers are on their way";
+            return incarnation + ": pauses while heartbeat responses are in flight";
         }
     }
 
     /**
-     * When the last pause is over for what comes from there. What came over one connection stays in
-     * order, with what comes later too; one connection is read sooner than another.
+     * Returns when events from a source resume after the last pause. Each connection keeps its
+     * order, but connections resume at different times.
      */
     long resumeTimeFor(long source) {
         long mixed = (source ^ pausedUntil) * 0x9e3779b97f4a7c15L;
         return pausedUntil + (source == 0 ? 0 : (mixed >>> 40) % cluster.settings().backlogNanos());
     }
 
-    /** Its loops get less of the processor for a while. */
+    /** Slows the member's loops for the given time, as under CPU contention. */
     void slowDown(long nanos) {
         slowUntil = cluster.scheduler().now() + nanos;
     }
 
-    /** Its timer hardly gets the processor for a while; all else goes on. */
+    /** Starves the member's ticker for the given time. Everything else runs normally. */
     void starveTicks(long nanos) {
         starvedUntil = cluster.scheduler().now() + nanos;
     }
@@ -291,7 +294,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         }
     }
 
-    // ---- work
+    // ---- event loops
 
     @Override
     public Worker start(String name, EventLoop loop) {
@@ -310,7 +313,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         cluster.scheduler().schedule(nanos + delay(), this, new Task(this, name, task));
     }
 
-    /** Plans a turn of each loop that has something to do. */
+    /** Schedules an iteration of each loop that has work. */
     void wake() {
         for (int i = 0; i < runners.size(); i++) {
             runners.get(i).wake();
@@ -341,8 +344,8 @@ final class NodeIncarnation implements NodeListener, Workers {
         }
 
         /**
-         * A thread brought work, perhaps from inside a turn of another loop: it may take the turn
-         * itself (ADR 13).
+         * Randomly runs the loop inline on the submitting thread, possibly inside an iteration of
+         * another loop (ADR 13).
          */
         private void onWorkSubmitted() {
             if (!started
@@ -355,7 +358,7 @@ final class NodeIncarnation implements NodeListener, Workers {
             int percent = incarnation.cluster.settings().inlineRunPercent();
             if (loop.canRunInline() && incarnation.random.nextInt(100) < percent) {
                 runOnce();
-                // What came up for the others meanwhile.
+                // The iteration may have submitted work to other loops.
                 incarnation.wake();
             }
         }
@@ -400,7 +403,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
         @Override
         public String toString() {
-            return incarnation + ": turn of " + name;
+            return incarnation + ": iteration of " + name;
         }
     }
 
@@ -417,12 +420,12 @@ final class NodeIncarnation implements NodeListener, Workers {
         }
     }
 
-    // ---- the end
+    // ---- termination
 
     @Override
     public void failed(Throwable cause) {
         throw cluster.report(
-                new InvariantViolationError(this + " failed by itself: " + cause, cause));
+                new InvariantViolationError(this + " failed unexpectedly: " + cause, cause));
     }
 
     @Override

@@ -14,6 +14,8 @@ import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,12 +26,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.random.RandomGenerator;
 
-/** Clients that read, write, and compare and set registers, and remember what they saw. */
+/**
+ * Clients that read, write and compare-and-swap keys, and record the history for the
+ * linearizability check.
+ */
 final class RegisterWorkload {
     private static final byte[] NO_RANGE_END = {};
     private static final long MILLI = 1_000_000;
 
-    /** Errors that say that nothing was done, nor ever will be. */
+    /** Errors that guarantee that the operation had and will have no effect. */
     private static final Set<EtcdError> DEFINITE_FAILURES =
             Set.of(
                     EtcdError.TOO_MANY_REQUESTS,
@@ -73,7 +78,7 @@ final class RegisterWorkload {
         cluster.scheduler().schedule(wait, new NextAction(this, client));
     }
 
-    /** Those that wait for an answer go on waiting; nobody asks anything new. */
+    /** Stops issuing new operations. Pending ones continue. */
     void stop() {
         stopped = true;
     }
@@ -94,7 +99,7 @@ final class RegisterWorkload {
         return rejected;
     }
 
-    /** By key. */
+    /** Returns the recorded histories by key. */
     Map<String, List<Operation<RegisterModel.Input, RegisterModel.Output>>> histories() {
         return histories;
     }
@@ -108,7 +113,7 @@ final class RegisterWorkload {
 
         @Override
         public String toString() {
-            return "client " + client + " acts";
+            return "client " + client + ": next action";
         }
     }
 
@@ -146,7 +151,7 @@ final class RegisterWorkload {
                 : new RegisterModel.CompareAndSwap(old, value);
     }
 
-    /** One operation on its way. */
+    /** An operation in flight. */
     private static final class Call implements EventScheduler.Action {
         private final RegisterWorkload workload;
         private final int client;
@@ -196,7 +201,7 @@ final class RegisterWorkload {
 
         @Override
         public String toString() {
-            return "client " + call.client + (call.finished ? " is done" : " gives up");
+            return "client " + call.client + (call.finished ? " has finished" : " times out");
         }
     }
 
@@ -237,7 +242,7 @@ final class RegisterWorkload {
         });
     }
 
-    /** Futures would keep the violation to themselves. */
+    /** Reports a violation to the cluster, because the enclosing future would swallow it. */
     private void checkReadIsFresh(NodeIncarnation incarnation, long committed) {
         try {
             cluster.checker().checkRead(incarnation, committed);
@@ -252,7 +257,8 @@ final class RegisterWorkload {
             case EtcdException rejection -> DEFINITE_FAILURES.contains(rejection.error());
             default ->
                     throw cluster.report(
-                            new InvariantViolationError("a client was told of " + thrown, thrown));
+                            new InvariantViolationError(
+                                    "a client received an unexpected error: " + thrown, thrown));
         };
     }
 
@@ -260,7 +266,7 @@ final class RegisterWorkload {
         return new Command.Put(key, bytes(value), 0, false, false, false);
     }
 
-    private static Command compareAndSwap(byte[] key, String expected, String value) {
+    private static Command compareAndSwap(byte[] key, @Nullable String expected, String value) {
         Command.Compare compare =
                 expected == null
                         ? new Command.Compare(
@@ -291,7 +297,10 @@ final class RegisterWorkload {
                         value(((Result.RangeOpResult) txn.results().getFirst()).range()));
     }
 
-    /** As the service reads: it looks at the right before, and whether it still holds after. */
+    /**
+     * Reads like the KV service: checks the permission first, and afterwards that the auth revision
+     * is unchanged.
+     */
     private static String read(Node node, Caller caller, byte[] key) {
         RangeQuery query = RangeQuery.single(key);
         node.state().auth().requireRead(caller, query);
@@ -326,7 +335,7 @@ final class RegisterWorkload {
         }
     }
 
-    /** Nobody knows what became of it; another client takes the place of this one. */
+    /** Records an unknown outcome and replaces the client with a new one. */
     private void abandon(Call call) {
         if (finish(call)) {
             indeterminate++;
@@ -354,14 +363,14 @@ final class RegisterWorkload {
                                 cluster.scheduler().eventCount()));
     }
 
-    /** Clients that waited for an answer of this life will not get one. */
+    /** Abandons the operations that were pending on a crashed member. */
     void onCrash(NodeIncarnation incarnation) {
         List.copyOf(pending).stream()
                 .filter(call -> call.incarnation == incarnation)
                 .forEach(this::abandon);
     }
 
-    /** Whether what the clients saw is what registers do. */
+    /** Checks that each key's history is linearizable. */
     void check() {
         List.copyOf(pending).forEach(this::abandon);
         histories.forEach((key, history) -> {

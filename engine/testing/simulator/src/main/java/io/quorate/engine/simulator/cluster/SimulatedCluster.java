@@ -14,6 +14,8 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.KvHash;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -23,11 +25,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** A cluster, its clients and its troubles. */
+/** A simulated cluster with its workloads, faults and invariant checks. */
 public final class SimulatedCluster {
     private static final long SECOND = 1_000_000_000;
     private static final long RECOVERY_TIMEOUT = 120 * SECOND;
-    // Members may keep each other busy for ever; a world heals in some thousand events.
+    // Members could exchange messages forever; recovery normally takes a few thousand events.
     private static final long MAX_RECOVERY_EVENTS = 200_000;
 
     private final long seed;
@@ -49,14 +51,16 @@ public final class SimulatedCluster {
     private final Set<Long> retired = new HashSet<>();
     private long totalClockJumps;
     private boolean finalWriteDone;
-    private InvariantViolationError firstViolation;
+    private @Nullable InvariantViolationError firstViolation;
 
     public SimulatedCluster(Scenario scenario, long seed) {
         this(scenario, seed, (machine, random) -> new MemoryStableStorage(random));
     }
 
     /**
-     * @param storageFactory keep the logs
+     * Creates a cluster.
+     *
+     * @param storageFactory creates the stable storage for each machine's log
      */
     SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
         this.seed = seed;
@@ -130,22 +134,22 @@ public final class SimulatedCluster {
         return leases;
     }
 
-    /** Some member's clock jumped ahead by so much. */
+    /** Records that a member's monotonic clock jumped forward. */
     void clockJumped(long nanos) {
         totalClockJumps += nanos;
     }
 
-    /** What all clocks have jumped, taken together. */
+    /** Returns the sum of all clock jumps, in nanoseconds. */
     long totalClockJumps() {
         return totalClockJumps;
     }
 
-    /** The machines of members that are or will be, without those of removed ones. */
+    /** Returns the machines of all members that have not been removed. */
     List<Machine> machines() {
         return machines;
     }
 
-    /** The one that leads the highest term among those that are up; null when none does. */
+    /** Returns the running leader with the highest term, or null if there is none. */
     Machine leader() {
         Machine newest = null;
         for (Machine machine : machines) {
@@ -160,7 +164,7 @@ public final class SimulatedCluster {
         return newest;
     }
 
-    /** Starts a machine for a member that was added, unless nobody knows of it. */
+    /** Starts a machine for an added member, if a running member has applied the addition. */
     void join(String name, long id) {
         if (machine(id) != null || retired.contains(id)) {
             return;
@@ -196,11 +200,11 @@ public final class SimulatedCluster {
 
         @Override
         public String toString() {
-            return machine + ": was removed and ends";
+            return machine + ": stops after its removal";
         }
     }
 
-    /** Runs so many events of trouble, then demands that all gets well. */
+    /** Runs the given number of events with faults, then requires the cluster to recover. */
     public SimulationResult run(long events) {
         try {
             machines.forEach(Machine::start);
@@ -248,7 +252,8 @@ public final class SimulatedCluster {
                 return;
             }
             if (timedOut) {
-                throw new InvariantViolationError("no progress in a healed world:\n" + states());
+                throw new InvariantViolationError(
+                        "no progress after all faults stopped:\n" + states());
             }
             step();
         }
@@ -264,15 +269,18 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Remembers what was found by somebody whose callers may catch everything: turns of loops are
-     * taken inside turns of other loops.
+     * Records a violation so that {@link #step} throws it. Loops run inline inside other loops,
+     * which may catch any exception.
      */
     InvariantViolationError report(InvariantViolationError violation) {
         firstViolation = firstViolation == null ? violation : firstViolation;
         return firstViolation;
     }
 
-    /** Starts what is down and tries to write, again and again, as people would. */
+    /**
+     * Periodically restarts crashed members, disarms alarms and attempts a final write, as an
+     * operator would.
+     */
     private record Recovery(SimulatedCluster cluster) implements EventScheduler.Action {
         @Override
         public void run() {
@@ -284,11 +292,11 @@ public final class SimulatedCluster {
 
         @Override
         public String toString() {
-            return "---- everything is started";
+            return "---- restart all members";
         }
     }
 
-    /** Clears the alarms that the leader knows of; whether there were none. */
+    /** Disarms the alarms known to the leader. Returns whether there were none. */
     boolean disarm() {
         Machine leader = leader();
         if (leader == null) {
@@ -333,8 +341,8 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Raft's membership change has this hole by design: of two members the leader removes itself,
-     * learns first that the change is committed, and is gone before the other one hears of it.
+     * Detects a known liveness gap of Raft membership changes: the leader of two voters removes
+     * itself and stops before the other learns that the change is committed.
      */
     private boolean isStuckAfterSelfRemoval() {
         for (Machine machine : machines) {
@@ -350,7 +358,10 @@ public final class SimulatedCluster {
         return false;
     }
 
-    /** Whether a last write was made, and all members have applied it and are equal. */
+    /**
+     * Returns whether the final write has succeeded and all members have caught up. Checks that
+     * their states are then equal.
+     */
     private boolean hasConverged() {
         Machine leader = leader();
         if (leader == null || !finalWriteDone || !clients.isIdle()) {

@@ -8,6 +8,8 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -15,8 +17,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The log of one life of a member. What was appended gets durable when the disk says so; a crash
- * keeps a prefix of the rest.
+ * The log of one incarnation. Appends become durable when the disk syncs; a crash keeps a prefix of
+ * the rest.
  */
 final class SimulatedLog implements RaftLog {
     private final VirtualDisk disk;
@@ -36,13 +38,13 @@ final class SimulatedLog implements RaftLog {
         return live;
     }
 
-    /** Nothing is left of what is not durable. */
+    /** Discards all writes that are not durable. */
     void rollBack() {
         live = new LogImage(disk.log());
         rolledBack = true;
     }
 
-    /** Whether its user may know entries that a full disk has not taken yet. */
+    /** Returns whether the member may know of entries that a full disk has rolled back. */
     boolean wasRolledBack() {
         return rolledBack;
     }
@@ -89,10 +91,10 @@ final class SimulatedLog implements RaftLog {
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, HardState hardState) {
+    public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState hardState) {
         if (!entries.isEmpty()) {
             long first = entries.getFirst().index();
-            // Right after a full disk took entries back, before the member has heard of it.
+            // Happens after a rollback on a full disk, before the member has learned of it.
             if (first > live.lastIndex() + 1) {
                 throw new IllegalArgumentException(
                         "entry " + first + " leaves a gap after " + live.lastIndex());
@@ -100,7 +102,13 @@ final class SimulatedLog implements RaftLog {
             long committed = Math.min(live.hardState.commit(), live.lastIndex());
             if (first <= Math.max(live.baseIndex, committed)) {
                 throw new InvariantViolationError(
-                        "%s writes entry %d to a log of (%d, %d] that is committed to %d"
+                        "%s overwrites entry %d in a log with entries (%d, %d] and commit index %d"
+                                .formatted(
+                                        incarnation,
+                                        first,
+                                        live.baseIndex,
+                                        live.lastIndex(),
+                                        committed)
                                 .formatted(
                                         incarnation,
                                         first,
@@ -159,7 +167,7 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public void close() {
-        // The disk belongs to the machine.
+        // The disk outlives the incarnation.
     }
 
     private CompletableFuture<Void> perform(LogImage.Op op) {
@@ -167,7 +175,7 @@ final class SimulatedLog implements RaftLog {
         return disk.write(op);
     }
 
-    /** Writes on their way to the platter. */
+    /** The writes that are not yet durable. */
     static final class Pending {
         private final Deque<Write> writes = new ArrayDeque<>();
 
@@ -183,14 +191,14 @@ final class SimulatedLog implements RaftLog {
             return writes.size();
         }
 
-        /** Forgets all; returns what to fail for it. */
+        /** Discards all writes and returns their futures, which the caller fails. */
         List<CompletableFuture<Void>> discardAll() {
             List<CompletableFuture<Void>> failed = writes.stream().map(Write::durable).toList();
             writes.clear();
             return failed;
         }
 
-        /** Moves the oldest writes to the platter; returns what to complete for it. */
+        /** Persists the oldest writes and returns their futures, which the caller completes. */
         List<CompletableFuture<Void>> persist(int count, LogImage log, StableStorage storage) {
             List<CompletableFuture<Void>> done = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
@@ -202,7 +210,10 @@ final class SimulatedLog implements RaftLog {
             return done;
         }
 
-        /** The power fails; returns the log as it is found afterwards, given as it was before. */
+        /**
+         * Simulates a power failure and returns the recovered log. It must be the durable log plus
+         * a prefix of the pending writes.
+         */
         LogImage crash(LogImage log, StableStorage storage) {
             List<LogImage.Op> inProgress = writes.stream().map(write -> write.op).toList();
             writes.clear();
@@ -215,7 +226,8 @@ final class SimulatedLog implements RaftLog {
             }
             if (!matches) {
                 throw new InvariantViolationError(
-                        "a log came back as nobody wrote it: %s; durable was %s, then %s"
+                        "the recovered log matches no prefix of the writes: %s; durable was %s, pending %s"
+                                .formatted(recovered, log, inProgress)
                                 .formatted(recovered, log, inProgress));
             }
             return recovered;

@@ -11,6 +11,8 @@ import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -25,7 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** Loses, delays, reorders and doubles what members send each other, and can be cut. */
+/** A network that loses, delays, reorders and duplicates messages, and can be partitioned. */
 final class SimulatedNetwork {
     private static final long MILLI = 1_000_000;
 
@@ -40,7 +42,7 @@ final class SimulatedNetwork {
         this.cluster = cluster;
     }
 
-    /** The way from one member to another. */
+    /** A directed link between two members. */
     private record Link(long from, long to) {}
 
     Transport open(long clusterId, Peer self, PeerHandler handler) {
@@ -49,7 +51,7 @@ final class SimulatedNetwork {
         return endpoint;
     }
 
-    /** Cuts the way from one to the other, not back. */
+    /** Cuts the link in one direction. */
     void cut(long from, long to) {
         cuts.add(new Link(from, to));
         cutsChanged = cluster.scheduler().now();
@@ -65,13 +67,16 @@ final class SimulatedNetwork {
         cutsChanged = cluster.scheduler().now();
     }
 
-    /** From now on everything arrives, once and soon. */
+    /** Heals all partitions. From now on every message arrives once, with low latency. */
     void stopFaults() {
         heal();
         faultsStopped = true;
     }
 
-    /** A replica opens its transport before its life is complete. */
+    /**
+     * Attaches an incarnation to its endpoint, which the node opened while it was being
+     * constructed.
+     */
     void onStart(NodeIncarnation incarnation) {
         endpoints.get(incarnation.machine().id()).incarnation = incarnation;
     }
@@ -80,7 +85,7 @@ final class SimulatedNetwork {
         Endpoint endpoint = endpoints.remove(incarnation.machine().id());
         if (endpoint != null) {
             for (Transfer transfer : List.copyOf(endpoint.incoming)) {
-                transfer.fail("the receiver died");
+                transfer.fail("the receiver crashed");
             }
         }
     }
@@ -150,8 +155,8 @@ final class SimulatedNetwork {
                 return;
             }
             deliverLater(to, message);
-            // A transport delivers at most once. Raft copes with more, but for a proposal on its
-            // way to the leader, which would be made twice.
+            // A real transport delivers at most once. Raft tolerates duplicates, except of
+            // forwarded proposals, which would be appended twice.
             boolean proposal = sent.type() == MessageType.PROP;
             if (!proposal && chance(cluster.settings().duplicatePercent())) {
                 deliverLater(to, message);
@@ -280,23 +285,27 @@ final class SimulatedNetwork {
             implements EventScheduler.Action {
         @Override
         public void run() {
-            endpoint.handler.onRejected(by, rejection, "refused by " + by);
+            endpoint.handler.onRejected(by, rejection, "rejected by " + by);
         }
 
         @Override
         public String toString() {
-            return "%s: refused by %x: %s".formatted(endpoint, by, rejection);
+            return "%s: rejected by %x: %s"
+                    .formatted(endpoint, by, rejection)
+                    .formatted(endpoint, by, rejection);
         }
     }
 
-    /** A snapshot on its way: first it is written, then it arrives, then the sender hears of it. */
+    /**
+     * A snapshot transfer in three steps: it is serialized, it arrives, and the sender is notified.
+     */
     private final class Transfer implements EventScheduler.Action {
         private final Endpoint from;
         private final long to;
         private final byte[] header;
         private final SnapshotBody body;
         private final CompletableFuture<Void> sent = new CompletableFuture<>();
-        private byte[] bytes;
+        private byte @Nullable [] bytes;
         private boolean finished;
 
         private Transfer(Endpoint from, long to, byte[] header, SnapshotBody body) {
@@ -313,7 +322,7 @@ final class SimulatedNetwork {
             }
             if (!isReachable(from.self.memberId(), to)
                     || endpoints.get(from.self.memberId()) != from) {
-                fail("cut off");
+                fail("partitioned");
             } else if (bytes == null) {
                 bytes = serializeBody();
                 cluster.scheduler().schedule(4 * latency(), this);
@@ -374,7 +383,7 @@ final class SimulatedNetwork {
 
         @Override
         public String toString() {
-            return "%s: snapshot on its way to %x".formatted(from, to);
+            return "%s: snapshot in flight to %x".formatted(from, to).formatted(from, to);
         }
     }
 
@@ -391,7 +400,7 @@ final class SimulatedNetwork {
         }
     }
 
-    private record SnapshotSent(Transfer transfer, TransportException thrown)
+    private record SnapshotSent(Transfer transfer, @Nullable TransportException thrown)
             implements EventScheduler.Action {
         @Override
         public void run() {
@@ -406,7 +415,7 @@ final class SimulatedNetwork {
         public String toString() {
             return transfer.from
                     + ": snapshot "
-                    + (thrown == null ? "taken" : "failed, " + thrown.getMessage());
+                    + (thrown == null ? "accepted" : "failed, " + thrown.getMessage());
         }
     }
 }

@@ -11,10 +11,12 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
-/** The state of one life of a member, over the states that its disk may come back to. */
+/** The state store of one incarnation, backed by the versions that its disk can recover. */
 final class SimulatedStore implements StateStore {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
@@ -26,9 +28,9 @@ final class SimulatedStore implements StateStore {
     }
 
     /**
-     * A state as one commit left it.
+     * An immutable version of the state, as of one commit.
      *
-     * @param hash of all rows, whatever the way to them was
+     * @param hash a hash of all records, independent of the order of the writes
      */
     record Root(LogPosition applied, ByteTree<byte[]>[] spaces, long hash) {
         static final Root EMPTY = new Root(LogPosition.NONE, spaces(0), 0);
@@ -119,7 +121,10 @@ final class SimulatedStore implements StateStore {
             return new Root(position, result, hash);
         }
 
-        /** Sums of it must not cancel out for rows that are alike, so each bit is mixed well. */
+        /**
+         * Hashes one record. The bits are mixed thoroughly so that sums over similar records do not
+         * cancel out.
+         */
         private static long hash(int space, byte[] key, byte[] value) {
             long hash = (31L * space + Arrays.hashCode(key)) << 32 ^ Arrays.hashCode(value);
             hash = (hash ^ hash >>> 33) * 0xff51afd7ed558ccdL;
@@ -128,7 +133,7 @@ final class SimulatedStore implements StateStore {
         }
     }
 
-    /** The hash of all rows. */
+    /** Returns the hash of all records. */
     long hash() {
         return disk.state().hash;
     }
@@ -180,17 +185,17 @@ final class SimulatedStore implements StateStore {
 
     @Override
     public void defragment() {
-        // There is nothing to give back.
+        // There is no space to reclaim.
     }
 
     @Override
     public void verify() {
-        // The heap does not rot.
+        // In-memory data cannot be corrupted.
     }
 
     @Override
     public void close() {
-        // The disk belongs to the machine.
+        // The disk outlives the incarnation.
     }
 
     private final class Installer implements SnapshotInstaller {
@@ -228,7 +233,7 @@ final class SimulatedStore implements StateStore {
     }
 
     private static final class View implements ReadView {
-        private Root root;
+        private @Nullable Root root;
 
         private View(Root root) {
             this.root = root;
@@ -274,7 +279,7 @@ final class SimulatedStore implements StateStore {
 
                 @Override
                 public void close() {
-                    // Holds nothing of its own.
+                    // There is nothing to release.
                 }
             };
         }

@@ -9,31 +9,32 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * What a world is like: drawn once from its seed, so that what is rare in one world is common in
- * another and never happens in a third.
+ * The parameters of one run. They are drawn from its seed, so that a condition that is rare in one
+ * run is frequent or absent in another.
  *
- * @param initialCluster peer URLs of the first members by name
- * @param snapshotCount entries between two checkpoints
- * @param catchUpEntries entries kept behind one
- * @param preVote whether elections ask first
+ * @param initialCluster the peer URLs of the initial members, by name
+ * @param snapshotCount the entries between checkpoints
+ * @param catchUpEntries the entries retained after a checkpoint
+ * @param preVote whether elections use pre-vote
  * @param strictReconfigCheck whether membership changes are checked against the quorum
- * @param clients that act at a time
- * @param keys that they use
- * @param thinkNanos what a client waits between two operations, about
- * @param lossPercent messages lost
- * @param duplicatePercent messages that come twice
- * @param latencyNanos what a message takes, at most, but for stragglers
- * @param stragglerPercent messages that take much longer
- * @param faultNanos between two faults, about
- * @param backlogNanos in which a member that was paused reads what came meanwhile, at most
- * @param inlineRunPercent how often a thread that brings a loop work takes its turn, where it may
- * @param busyElectionPercent how often the disks are busy when a leader is elected
- * @param faults how often each comes, against the others
- * @param authNanos between two changes of users and roles, about; 0 for a world that has none
+ * @param clients the number of concurrent clients
+ * @param keys the number of keys
+ * @param thinkNanos the mean time between a client's operations
+ * @param lossPercent the share of messages that are lost
+ * @param duplicatePercent the share of messages that are duplicated
+ * @param latencyNanos the approximate maximum message latency, except for stragglers
+ * @param stragglerPercent the share of messages that take much longer
+ * @param faultNanos the mean time between faults
+ * @param backlogNanos the maximum time that a resumed member takes to read its pending input
+ * @param inlineRunPercent how often a loop that may run inline does so
+ * @param busyElectionPercent how often the followers' disks stall after an election
+ * @param faults the relative weight of each fault
+ * @param authNanos the mean time between auth changes; 0 for none
  * @param crashPointPercent how often a member that reaches a {@link CrashPoint} crashes there
  * @param maxReadEntries the most entries that one read of a log returns; 0 for no limit. With a
  *     limit, each link delivers in order
- * @param commitsPerFlush how many lazy commits a state store takes per flush of its own, on average
+ * @param commitsPerFlush the mean number of lazy commits after which a state store flushes on its
+ *     own
  */
 public record SimulationSettings(
         Map<String, List<String>> initialCluster,

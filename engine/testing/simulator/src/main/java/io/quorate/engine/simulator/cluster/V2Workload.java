@@ -13,9 +13,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/**
- * Clients that change keys of the v2 API without looking at what is there, some for seconds only.
- */
+/** Clients that make random changes to v2 keys, some with a TTL. */
 final class V2Workload {
     private static final int MAX_TTL_SECONDS = 20;
 
@@ -49,7 +47,7 @@ final class V2Workload {
 
         @Override
         public String toString() {
-            return "a client changes a tree";
+            return "v2 workload: next action";
         }
     }
 
@@ -76,7 +74,9 @@ final class V2Workload {
 
         @Override
         public String toString() {
-            return "a client at %s: %s".formatted(incarnation, command);
+            return "v2 workload at %s: %s"
+                    .formatted(incarnation, command)
+                    .formatted(incarnation, command);
         }
     }
 
@@ -98,7 +98,10 @@ final class V2Workload {
         };
     }
 
-    /** What members have after the same change is the same; keys go on to end. */
+    /**
+     * Checks that the members have equal hashes at equal store indexes. Their latest indexes may
+     * differ, because keys keep expiring.
+     */
     void check(Node leader) {
         V2Store store = leader.state().v2Store();
         for (Member member : leader.state().members()) {
@@ -107,7 +110,7 @@ final class V2Workload {
             OptionalLong leaderHash = store.hash(hash.index());
             if (leaderHash.isPresent() && leaderHash.getAsLong() != hash.hash()) {
                 throw new InvariantViolationError(
-                        "trees differ at the end: " + hash + ", " + leaderHash);
+                        "v2 stores differ at the end: " + hash + ", " + leaderHash);
             }
         }
     }

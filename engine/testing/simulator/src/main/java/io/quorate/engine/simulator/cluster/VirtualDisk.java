@@ -4,6 +4,8 @@ import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.storage.StableStorage;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -11,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * What a machine keeps over a crash: its log and its state. One fsync of the log runs at a time and
- * covers what was written before it began. A crash keeps a prefix of what no fsync covers, of the
- * log and of the commits of the state, each chosen by itself.
+ * The disk of one machine, holding its log and its state. One fsync of the log runs at a time and
+ * covers the writes made before it began. A crash keeps a random prefix of the unsynced log writes
+ * and, independently, of the unflushed state commits.
  */
 final class VirtualDisk {
     private static final long MICRO = 1_000;
@@ -27,15 +29,16 @@ final class VirtualDisk {
     private final int commitsPerFlush;
     private LogImage log = new LogImage();
     private final SimulatedLog.Pending pending = new SimulatedLog.Pending();
-    // Oldest first: the durable state, those that are not, the last of them the present one.
+    // The durable state, followed by the unflushed states in commit order. The last is the current
+    // one.
     private final Deque<SimulatedStore.Root> states = new ArrayDeque<>();
-    private NodeIncarnation incarnation;
+    private @Nullable NodeIncarnation incarnation;
     private int writesInSync;
     private long syncGeneration;
     private long stalledUntil;
     private long fullUntil;
-    // Null for nothing.
-    private EventScheduler.Action afterNextWrite;
+    // Null if no action is registered.
+    private EventScheduler.@Nullable Action afterNextWrite;
 
     VirtualDisk(
             EventScheduler scheduler,
@@ -51,12 +54,12 @@ final class VirtualDisk {
         states.add(SimulatedStore.Root.EMPTY);
     }
 
-    /** From now on this life uses the disk. */
+    /** Attaches the disk to a new incarnation. */
     void mount(NodeIncarnation owner) {
         incarnation = owner;
     }
 
-    /** The durable log. */
+    /** Returns the durable content of the log. */
     LogImage log() {
         return log;
     }
@@ -74,18 +77,20 @@ final class VirtualDisk {
         return pending.size() == 0;
     }
 
-    /** Nothing gets durable before then. */
+    /** Delays all syncs for the given time. */
     void stall(long nanos) {
         stalledUntil = scheduler.now() + nanos;
     }
 
-    /** There is no space before then; what is written meanwhile is taken back. */
+    /** Makes the disk full for the given time. Writes made meanwhile are rolled back. */
     void fill(long nanos) {
         fullUntil = scheduler.now() + nanos;
     }
 
     /**
-     * @throws StorageException.NoSpaceException on a full disk
+     * Checks for free space.
+     *
+     * @throws StorageException.NoSpaceException if the disk is full
      */
     void requireSpace() {
         if (isFull()) {
@@ -101,7 +106,7 @@ final class VirtualDisk {
         return new StorageException.NoSpaceException("the simulated disk is full", null);
     }
 
-    /** The power fails. */
+    /** Simulates a power failure. */
     void crash() {
         log = pending.crash(log, storage);
         writesInSync = 0;
@@ -115,9 +120,9 @@ final class VirtualDisk {
         incarnation = null;
     }
 
-    // ---- the log
+    // ---- log
 
-    /** Does this soon after the next write to the log, most likely before it is durable. */
+    /** Runs an action shortly after the next log write, usually before that write is durable. */
     void onNextWrite(EventScheduler.Action action) {
         afterNextWrite = action;
     }
@@ -143,7 +148,7 @@ final class VirtualDisk {
         if (isFull()) {
             writesInSync = 0;
             syncGeneration++;
-            // A thread that appends before it hears of this appends to what is left.
+            // An append made before the member learns of the failure goes to the rolled-back log.
             List<CompletableFuture<Void>> failed = pending.discardAll();
             incarnation.log().rollBack();
             scheduler.schedule(latency(), incarnation, new WritesFailed(name, failed));
@@ -160,7 +165,7 @@ final class VirtualDisk {
         sync();
     }
 
-    /** All that was written is durable on return: there is always space for that little. */
+    /** Makes all pending writes durable immediately, even if the disk is full. */
     void flush() {
         writesInSync = pending.size();
         completeSync();
@@ -211,11 +216,11 @@ final class VirtualDisk {
         }
     }
 
-    // ---- the state
+    // ---- state
 
     void commit(SimulatedStore.Root next) {
         states.add(next);
-        // Backends force by themselves at times.
+        // Backends sometimes flush on their own.
         if (states.size() > MAX_LAZY_COMMITS || random.nextInt(commitsPerFlush) == 0) {
             for (int flushed = 1 + random.nextInt(states.size() - 1); flushed > 0; flushed--) {
                 states.removeFirst();
@@ -234,7 +239,7 @@ final class VirtualDisk {
             implements EventScheduler.Action {
         @Override
         public void run() {
-            // Other forces, or an install, may have got further meanwhile.
+            // Another flush or a snapshot install may have overtaken this one.
             while (disk.states.contains(state) && disk.durableState() != state) {
                 disk.states.removeFirst();
             }

@@ -12,8 +12,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A watch of everything at each member, resumed in its next life, and what all of them must have in
- * common: each tells every revision once, in order, and the same of each as all others (T23, T25).
+ * Watches all keys on each member, resuming after restarts. Checks that each watch delivers every
+ * revision once and in order, with the same events as all other watches.
  */
 final class WatchWorkload {
     private static final byte[] ALL = {0};
@@ -25,7 +25,7 @@ final class WatchWorkload {
         this.cluster = cluster;
     }
 
-    /** Goes on where the last life of this machine's watch ended. */
+    /** Opens a watch that resumes where the machine's previous watch ended. */
     void open(NodeIncarnation incarnation) {
         Watcher watcher = new Watcher(this, incarnation);
         watcher.stream = incarnation.node().state().watches().streamCount(watcher::wake);
@@ -33,7 +33,7 @@ final class WatchWorkload {
         watcher.wake();
     }
 
-    /** What one member tells. */
+    /** The watch on one incarnation. */
     private static final class Watcher implements EventScheduler.Action {
         private final WatchWorkload workload;
         private final NodeIncarnation incarnation;
@@ -86,7 +86,8 @@ final class WatchWorkload {
                 case WatchMessage.Compacted(long id, long first) -> {
                     if (first <= machine.watchedRevision + 1) {
                         throw new InvariantViolationError(
-                                "a watch at %s at %d was ended by a compaction at %d"
+                                "the watch on %s at revision %d was canceled by a compaction at %d"
+                                        .formatted(incarnation, machine.watchedRevision, first)
                                         .formatted(incarnation, machine.watchedRevision, first));
                     }
                     machine.watchedRevision = first - 1;
@@ -95,17 +96,17 @@ final class WatchWorkload {
                 case WatchMessage.Created created -> {}
                 case WatchMessage.Closed closed -> {}
                 case WatchMessage.Progress progress ->
-                        throw new InvariantViolationError("nobody asked for " + progress);
+                        throw new InvariantViolationError("unexpected " + progress);
                 case WatchMessage.Canceled canceled ->
-                        throw new InvariantViolationError("nobody asked for " + canceled);
+                        throw new InvariantViolationError("unexpected " + canceled);
                 case WatchMessage.Rejected rejected ->
-                        throw new InvariantViolationError("refused: " + rejected);
+                        throw new InvariantViolationError("watch rejected: " + rejected);
             }
         }
 
         @Override
         public String toString() {
-            return incarnation + ": its watch is read";
+            return incarnation + ": read watch events";
         }
     }
 

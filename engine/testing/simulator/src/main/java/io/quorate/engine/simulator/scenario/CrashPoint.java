@@ -29,11 +29,11 @@ public record CrashPoint(Operation operation, Role role, Step step) {
 
     /** A member's part in an operation. */
     public enum Role {
-        /** It starts, is added, promoted or removed, or receives the snapshot. */
+        /** The member starts, is added, promoted or removed, or receives the snapshot. */
         SUBJECT,
-        /** It is the leader, and not the subject. */
+        /** The member is the leader and not the subject. */
         LEADER,
-        /** It is neither. */
+        /** The member is neither the subject nor the leader. */
         OTHER
     }
 

@@ -3,17 +3,18 @@ package io.quorate.engine.simulator.scenario;
 import java.util.Map;
 
 /**
- * What a run came to that broke no promise.
+ * The statistics of a run that violated no invariant.
  *
- * @param events that happened
- * @param nanos simulated time
- * @param committed log entries
- * @param completed operations of clients that got an answer
- * @param indeterminate operations of clients that may have happened
- * @param rejected operations of clients that they were not allowed, or not as they called
- * @param authChanges changes of users and roles, and of whether auth is on
+ * @param seed the seed of the run
+ * @param events the number of events
+ * @param nanos the simulated time
+ * @param committed the number of committed log entries
+ * @param completed client operations that completed
+ * @param indeterminate client operations with an unknown outcome
+ * @param rejected client operations that were rejected without effect
+ * @param authChanges acknowledged changes to users, roles and the auth setting
  * @param crashes how often a member restarted after a crash at each point
- * @param digest the same for two runs of one seed
+ * @param digest a hash of all event times; equal for runs with the same seed
  */
 public record SimulationResult(
         long seed,

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** The content of a log: as its user sees it, or as it is on the disk. */
+/** The content of a log, either as its user sees it or as it is on disk. */
 public final class LogImage {
     public final ArrayList<LogEntry> entries;
     public LogIdentity identity;
@@ -30,7 +30,7 @@ public final class LogImage {
         this.baseTerm = other.baseTerm;
     }
 
-    /** One write. */
+    /** A write operation. */
     public sealed interface Op {}
 
     public record Initialize(LogIdentity identity) implements Op {}
@@ -74,8 +74,7 @@ public final class LogImage {
     }
 
     /**
-     * Whether a log that was found on a disk is this one. A log that was compacted may come back
-     * with the entries that it let go.
+     * Returns whether a recovered log equals this one. Compacted entries are allowed to reappear.
      */
     public boolean matchesRecovered(LogImage recovered) {
         boolean same =
@@ -109,7 +108,7 @@ public final class LogImage {
         return index == baseIndex ? baseTerm : entry(index).term();
     }
 
-    /** Whether this log has the entry, or had it before a snapshot took its place. */
+    /** Returns whether the log contains an entry, or has compacted its index. */
     public boolean contains(long index, long term) {
         return index <= baseIndex || index <= lastIndex() && term(index) == term;
     }

@@ -3,7 +3,7 @@ package io.quorate.engine.simulator.storage;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Keeps what was written, and of what is being written when the power fails a prefix of units. */
+/** Keeps all completed writes, and a random prefix of the writes in progress at a power failure. */
 public final class MemoryStableStorage implements StableStorage {
     private final LogImage log = new LogImage();
     private final RandomGenerator random;

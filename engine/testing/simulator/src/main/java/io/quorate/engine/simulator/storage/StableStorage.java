@@ -2,19 +2,19 @@ package io.quorate.engine.simulator.storage;
 
 import java.util.List;
 
-/** What keeps the log of a machine for good. */
+/** The durable medium behind a simulated log. */
 public interface StableStorage {
-    /** Writes; durable on return. */
+    /** Performs a write, which is durable on return. */
     void write(LogImage.Op op);
 
     /**
-     * The power fails while these are written, in this order.
+     * Simulates a power failure during the given writes, which are in order.
      *
-     * @return the log as it is found when the power is back
+     * @return the log as it is recovered afterwards
      */
     LogImage crash(List<LogImage.Op> inProgress);
 
-    /** Where platters come from, by the name of the machine. */
+    /** Creates the storage for a named machine. */
     @FunctionalInterface
     interface Factory {
         StableStorage create(String machine, java.util.random.RandomGenerator random);

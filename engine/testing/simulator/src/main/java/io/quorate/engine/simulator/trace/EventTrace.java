@@ -1,6 +1,6 @@
 package io.quorate.engine.simulator.trace;
 
-/** The last things that happened, for the report of a failure, and a digest of all. */
+/** Keeps the most recent events for failure reports, and a digest of the times of all events. */
 public final class EventTrace {
     private static final int CAPACITY = 4000;
 
@@ -16,12 +16,15 @@ public final class EventTrace {
         digest = digest * 31 + now;
     }
 
-    /** Two runs that differ in the time of any event differ in this, nearly for sure. */
+    /**
+     * Returns the digest. It almost certainly differs between runs that differ in the time of any
+     * event.
+     */
     public long digest() {
         return digest;
     }
 
-    /** One line for each of the last events, oldest first. */
+    /** Returns one line for each of the most recent events, oldest first. */
     public String text(int lines) {
         StringBuilder text = new StringBuilder();
         for (long i = Math.max(0, count - Math.min(lines, CAPACITY)); i < count; i++) {

@@ -1,6 +1,6 @@
 package io.quorate.engine.simulator.trace;
 
-/** The cluster broke a promise. */
+/** Signals that the cluster violated an invariant. */
 public final class InvariantViolationError extends AssertionError {
     private static final long serialVersionUID = 1;
 

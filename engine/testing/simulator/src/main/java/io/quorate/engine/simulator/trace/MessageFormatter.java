@@ -4,7 +4,7 @@ import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 
-/** Texts for traces. */
+/** Formats Raft messages for the event trace. */
 public final class MessageFormatter {
     private MessageFormatter() {}
 

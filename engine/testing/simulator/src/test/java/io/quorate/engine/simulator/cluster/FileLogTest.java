@@ -23,9 +23,9 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
 /**
- * The same clusters over logs in files: each crash cuts the power in the middle of a write, at any
- * call to the disk and with torn sectors, and what the file log makes of it is what the member goes
- * on with. The log has threads of its own, so a seed repeats the run but for the place of the cut.
+ * Runs simulated clusters on the file backend's log. Each crash cuts the power at a random I/O call
+ * and tears sectors; the member continues with whatever the log recovers. The log has its own
+ * threads, so a seed reproduces the run except for the exact point of the cut.
  */
 class FileLogTest {
     private static final int SEEDS = Integer.getInteger("simulator.fileSeeds", 3);
@@ -33,7 +33,7 @@ class FileLogTest {
             Long.getLong("simulator.seed", new Random().nextLong() >>> 16);
     private static final long EVENTS = Long.getLong("simulator.events", 6_000);
 
-    // Kept, or the level would be collected with it.
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     private static int interruptedWrites;
@@ -48,7 +48,7 @@ class FileLogTest {
     @Tag("T2")
     @Tag("T22")
     void invariantsHoldWithTornFileWrites() {
-        // A crash hits a write in one world and not in another.
+        // Not every seed crashes during a write.
         for (long seed = FIRST; seed < FIRST + SEEDS || interruptedWrites < 3; seed++) {
             try {
                 new SimulatedCluster(
@@ -61,10 +61,10 @@ class FileLogTest {
             }
         }
         System.out.println(
-                "simulator: " + interruptedWrites + " writes to file logs cut by a crash");
+                "simulator: " + interruptedWrites + " file log writes interrupted by a crash");
     }
 
-    /** A file log on a disk that loses power. */
+    /** A file log on a simulated disk that can lose power. */
     private static final class FileStableStorage implements StableStorage {
         private static final int IO_CALLS_PER_WRITE = 2;
 
@@ -108,7 +108,7 @@ class FileLogTest {
             try {
                 log.close();
             } catch (StorageException poweredOff) {
-                // Nobody is there to hear it.
+                // Expected, because the disk is powered off.
             }
             disk = recovered;
             log = open();

@@ -26,7 +26,7 @@ class LostRequestTest {
     private static final long MILLI = 1_000_000;
     private static final long MAX_ELECTION_MILLIS = 30_000;
 
-    // Kept, or the level would be collected with it.
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     private SimulatedCluster cluster;

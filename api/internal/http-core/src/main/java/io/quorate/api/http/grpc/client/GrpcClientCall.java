@@ -23,6 +23,8 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -30,24 +32,24 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One call: an {@code io.grpc.ClientCall} on an HTTP/2 stream.
+ * An {@code io.grpc.ClientCall} on an HTTP/2 stream.
  *
- * <p>Listener callbacks run one after another in {@link #run}, on a thread of the executor that
- * lives only while there is something to tell. What happened is noted under the monitor by the
- * thread that learns it (reader, timer, caller) and told in this order:
+ * <p>Listener callbacks run serially in {@link #run}, on an executor thread that exists only while
+ * events are pending. The thread that observes an event (reader, timer or caller) records it under
+ * the monitor, and events are delivered in this order:
  *
  * <pre>
  *   headers -> ready | message -> ... -> close
  * </pre>
  *
- * Messages that came before the status are delivered before it, as far as they have been requested
- * when the call failed, and all of them when the server has ended it.
+ * Messages received before the status are delivered before it: all of them if the server closed the
+ * call, or only those already requested if the call failed locally.
  *
- * <p>A method with one request sends nothing before {@code halfClose}, so that all of it leaves in
- * one write.
+ * <p>A method with a single request sends nothing before {@code halfClose}, so that the whole
+ * request needs only one write.
  *
- * <p>Lock order: {@link Http2Writer}'s lock, then this monitor; nothing is called with the monitor
- * held.
+ * <p>Lock order: the lock of {@link Http2Writer}, then this monitor. No callback runs under the
+ * monitor.
  */
 final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         implements Runnable, OutboundStream.Listener {
@@ -71,22 +73,22 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     private final boolean singleRequest;
 
     private Listener<S> listener;
-    private Compressor compressor = Codec.Identity.NONE;
+    private @Nullable Compressor compressor = Codec.Identity.NONE;
     private boolean compressMessages = true;
     private boolean halfClosed;
     private volatile Decompressor decompressor = Codec.Identity.NONE;
 
     private volatile boolean windowUpdateQueued;
 
-    // Guarded by the monitor.
+    // Guarded by this.
     private boolean started;
     private boolean running;
     private boolean closeDelivered;
     private boolean ready;
     private boolean headersSeen;
-    private Metadata headers;
+    private @Nullable Metadata headers;
     private Metadata trailers = new Metadata();
-    private Status status;
+    private @Nullable Status status;
     private boolean closedByServer;
     private Future<?> deadlineTimer;
 
@@ -121,7 +123,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     public void start(Listener<S> responseListener, Metadata metadata) {
         synchronized (this) {
             if (started) {
-                throw new IllegalStateException("the call has been started");
+                throw new IllegalStateException("call already started");
             }
             started = true;
         }
@@ -142,7 +144,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
             if (compressor == null) {
                 compressor = Codec.Identity.NONE;
                 close(
-                        Status.INTERNAL.withDescription("no compressor named " + encoding),
+                        Status.INTERNAL.withDescription("unknown compressor " + encoding),
                         new Metadata(),
                         false);
                 return;
@@ -186,7 +188,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     }
 
     private static Status deadlineExceeded() {
-        // The words of Go's context, which etcd's clients print.
+        // The message of Go's context package, which etcd's clients print.
         return Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
     }
 
@@ -198,7 +200,8 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     @Override
     public void request(int messages) {
         if (messages < 0) {
-            throw new IllegalArgumentException("request(" + messages + "), at least 0");
+            throw new IllegalArgumentException(
+                    "the number of requested messages must not be negative: " + messages);
         }
         if (messages > 0) {
             deframer.request(messages);
@@ -207,7 +210,10 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         }
     }
 
-    /** Only if there is some: a request not yet whole must not be torn into two writes. */
+    /**
+     * Flushes only if a WINDOW_UPDATE is queued, to avoid splitting an incomplete request across
+     * two writes.
+     */
     private void flushWindowUpdate() {
         if (windowUpdateQueued) {
             windowUpdateQueued = false;
@@ -218,7 +224,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     @Override
     public void sendMessage(Q message) {
         if (halfClosed) {
-            throw new IllegalStateException("the call is half-closed");
+            throw new IllegalStateException("call was half-closed");
         }
         byte[] framed =
                 compressor == Codec.Identity.NONE || !compressMessages
@@ -229,7 +235,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         int limit = max == null ? connection.settings().maxSendBytes() : max;
         int size = framed.length - GrpcMessageCodec.PREFIX_BYTES;
         if (size > limit) {
-            // grpc-go's words: what etcd's clients print (GS-04).
+            // The message of grpc-go, which etcd's clients print.
             close(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "trying to send message larger than max ("
@@ -250,7 +256,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     @Override
     public void halfClose() {
         if (halfClosed) {
-            throw new IllegalStateException("the call is half-closed already");
+            throw new IllegalStateException("call already half-closed");
         }
         halfClosed = true;
         connection.writer().endAfterMessages(outboundStream);
@@ -258,13 +264,13 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     }
 
     @Override
-    public void cancel(String message, Throwable cause) {
+    public void cancel(@Nullable String message, Throwable cause) {
         Status cancelled = Status.CANCELLED.withCause(cause);
         close(
                 message == null ? cancelled : cancelled.withDescription(message),
                 new Metadata(),
                 false);
-        // Not by this thread, which may be one that must not block.
+        // Flushes asynchronously, because the calling thread may not be allowed to block.
         connection.writer().flushAsync();
     }
 
@@ -283,7 +289,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         return Attributes.EMPTY;
     }
 
-    // ---- what the connection tells
+    // ---- Events from the connection
 
     @Override
     public void onOpened(int id) {
@@ -295,18 +301,18 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         synchronized (this) {
             ready = true;
         }
-        // Not under the outbound's lock, which is held here.
+        // The writer's lock is held here, so callbacks must be scheduled from another thread.
         connection.executor().execute(this::scheduleCallbacks);
     }
 
     @Override
     public void onFinished() {
-        // The request has left whole; the call ends with the response.
+        // The request has been sent. The call ends with the response.
     }
 
     void onHeaders(ReceivedHeaders received, boolean endStream) {
         if (received.isTooLarge()) {
-            abort(Status.INTERNAL.withDescription("response headers larger than allowed"));
+            abort(Status.INTERNAL.withDescription("response headers exceed the size limit"));
             return;
         }
         if (received.isMalformedResponse()) {
@@ -405,13 +411,13 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         close(finalStatus, new Metadata(), true);
     }
 
-    /** The call cannot go on; the server is told, if it is still there. */
+    /** Fails the call locally, and resets the stream if the server is still connected. */
     void abort(Status reason) {
         deframer.onEndStream();
         close(reason, new Metadata(), false);
     }
 
-    /** The first reason counts. */
+    /** Closes the call. Only the first status takes effect. */
     private void close(Status reason, Metadata metadata, boolean serverEnded) {
         Future<?> timer;
         synchronized (this) {
@@ -434,7 +440,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         scheduleCallbacks();
     }
 
-    // ---- the callbacks
+    // ---- Listener callbacks
 
     private void scheduleCallbacks() {
         synchronized (this) {
@@ -511,7 +517,10 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
             if (event == Event.CLOSE) {
                 LOG.log(
                         System.Logger.Level.ERROR,
-                        () -> "listener of " + method.getFullMethodName() + " failed at its end",
+                        () ->
+                                "onClose of the listener for "
+                                        + method.getFullMethodName()
+                                        + " failed",
                         e);
             } else {
                 fail(
@@ -522,11 +531,11 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         }
     }
 
-    /** What came after it is not looked at. */
+    /** Fails the call and discards the remaining messages. */
     private void fail(Status reason) {
         synchronized (this) {
             if (status != null) {
-                // The server's end does not hide that its messages could not be read.
+                // A failure to process a message overrides the server's status.
                 status = reason;
                 closedByServer = false;
             }

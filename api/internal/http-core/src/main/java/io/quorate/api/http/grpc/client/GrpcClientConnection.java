@@ -20,6 +20,8 @@ import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,29 +36,33 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 
 /**
- * The client's end of one HTTP/2 connection (RFC 9113) that carries gRPC: an {@code
- * io.grpc.Channel} to one server, without I/O, name look-up or reconnecting. A reader thread puts
- * bytes in with {@link #receive}, bytes come out at the {@link ByteSink}.
+ * The client side of one HTTP/2 connection (RFC 9113) that carries gRPC. It is an {@code
+ * io.grpc.Channel} to a single server, without I/O, name resolution or reconnection: a reader
+ * thread supplies input through {@link #receive}, and output goes to a {@link ByteSink}.
  *
- * <p>The first call leaves together with the preface and SETTINGS, in one write; the server's
- * SETTINGS are not waited for. Calls above the server's limit of open streams wait.
+ * <p>The first call is sent in the same write as the preface and SETTINGS, without waiting for the
+ * server's SETTINGS. Calls beyond the server's limit of concurrent streams are queued.
  *
- * <p>Threads: {@code receive}, {@code readComplete} and {@code disconnected} by the one reader
- * thread, which is never blocked by a call, by a window or by the socket; everything else by any.
+ * <p>Only the reader thread may call {@code receive}, {@link #readComplete} and {@code
+ * disconnected}; it never blocks on a call, on flow control or on the socket. All other methods are
+ * thread-safe.
  */
 public final class GrpcClientConnection extends Channel {
-    /** Told once each. Called by any thread, without locks; must not block. */
+    /**
+     * Receives connection state changes. Each method is called at most once, on any thread and with
+     * no lock held, and must not block.
+     */
     public interface Listener {
-        /** The server's first SETTINGS have come: it speaks HTTP/2. */
+        /** Called when the server's first SETTINGS frame arrives. */
         default void onEstablished() {}
 
-        /** No new call can be opened here; those that run go on. */
+        /** Called when the connection stops accepting new calls. Active calls continue. */
         default void onGoAway() {}
 
         /**
-         * All calls have ended; the sink is closed.
+         * Called when all calls have ended and the sink is closed.
          *
-         * @param reason why, as calls were told
+         * @param reason the status with which remaining calls were failed
          */
         default void onClosed(Status reason) {}
     }
@@ -82,7 +88,7 @@ public final class GrpcClientConnection extends Channel {
     private final ConcurrentHashMap<Integer, GrpcClientCall<?, ?>> streams =
             new ConcurrentHashMap<>();
 
-    /** Every started call that has not ended, also those without a stream yet. */
+    /** All active calls, including those that have no stream yet. */
     private final Set<GrpcClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -93,24 +99,28 @@ public final class GrpcClientConnection extends Channel {
     private volatile boolean draining;
     private volatile long lastReadNanos;
 
-    /** The thread in {@link #receive}; calls made there are flushed when it pauses. */
-    private volatile Thread readerThread;
+    /**
+     * The thread that is currently in {@link #receive}. Its writes are flushed by {@link
+     * #readComplete}.
+     */
+    private volatile @Nullable Thread readerThread;
 
     private boolean settingsSeen;
     private int receiveWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
     private int unacknowledgedBytes;
 
     /**
-     * Begins a connection; nothing is written before the first call or {@link #flush}.
+     * Creates a connection. Nothing is written before the first call or {@link #flush}.
      *
-     * @param authority what the server sees as {@code :authority}, host and port
-     * @param tls whether the sink encrypts, for {@code :scheme}
-     * @param executor runs listeners, unless a call brings an executor of its own, and writes on
-     *     behalf of the reader: a virtual thread for each task. One that runs tasks in the caller's
-     *     thread makes the reader write by itself, and wait while the server does not read; for
-     *     load tools
-     * @param timer for deadlines and keepalive; its tasks are short. Stays the caller's
-     * @param ticker the clock that goes with the timer
+     * @param authority the host and port for the {@code :authority} pseudo-header
+     * @param tls whether the sink is encrypted, which determines {@code :scheme}
+     * @param executor runs listener callbacks, unless a call has its own executor, and writes on
+     *     behalf of the reader thread; normally one virtual thread per task. With a direct executor
+     *     the reader thread writes itself, and blocks while the server does not read; this is
+     *     intended for load generators
+     * @param timer runs short deadline and keepalive tasks; the caller remains responsible for
+     *     shutting it down
+     * @param ticker the clock that the timer uses
      */
     public GrpcClientConnection(
             ByteSink sink,
@@ -168,14 +178,14 @@ public final class GrpcClientConnection extends Channel {
     }
 
     /**
-     * A call on this connection. Of the options: deadline, executor, authority, compressor and
-     * message size limits; credentials are metadata here, put them in there.
+     * Creates a call. The supported options are the deadline, executor, authority, compressor and
+     * message size limits. Pass credentials as metadata.
      *
-     * <p>{@code sendMessage} blocks while the call's queue is above its limit, and may block on the
-     * socket as {@code start} and {@code halfClose} may: call them from threads that may.
+     * <p>{@code sendMessage} blocks while the call's queue exceeds its limit. {@code sendMessage},
+     * {@code start} and {@code halfClose} may also block on the socket.
      *
-     * <p>An executor that runs tasks in the caller's thread spares a thread switch; its listener
-     * must then not block, because it runs in the reader's.
+     * <p>A direct executor avoids a thread handoff, but the listener then runs on the reader thread
+     * and must not block.
      */
     @Override
     public <Q, S> ClientCall<Q, S> newCall(MethodDescriptor<Q, S> method, CallOptions options) {
@@ -187,30 +197,31 @@ public final class GrpcClientConnection extends Channel {
         return authority;
     }
 
-    /** Writes what waits, so that a server gets to see the preface before the first call. */
+    /** Writes pending output, for example to send the preface before the first call. */
     public void flush() {
-        // The reader must not block, and what its callbacks send shares the write after them.
+        // The reader thread must not block. Output from its callbacks is coalesced into one later
+        // write.
         if (readerThread != Thread.currentThread()) {
             writer.flush();
         }
     }
 
-    /** True while calls can be opened here. */
+    /** Returns whether new calls can be started. */
     public boolean isUsable() {
         return !draining && !closed.get() && writer.canOpenStreams();
     }
 
-    /** Calls open now, with those that wait for a stream. */
+    /** Returns the number of active calls, including those waiting for a stream. */
     public int openCalls() {
         return calls.size();
     }
 
-    // ---- the reader
+    // ---- Reader thread
 
     /**
-     * Takes the next bytes from the server; any split will do.
+     * Processes the next bytes from the server. Input may be split at any byte.
      *
-     * @return false when there is nothing more to read: the connection was closed
+     * @return false if the connection is closed and the caller should stop reading
      */
     public boolean receive(byte[] bytes, int offset, int length) {
         if (closed.get()) {
@@ -225,19 +236,22 @@ public final class GrpcClientConnection extends Channel {
             writer.closeWhenDrained();
             abort(
                     Status.UNAVAILABLE.withDescription(
-                            "the server broke HTTP/2: " + e.code + ": " + e.getMessage()));
+                            "HTTP/2 connection error " + e.code + ": " + e.getMessage()));
         } finally {
             readerThread = null;
         }
         return !closed.get();
     }
 
-    /** The reader is about to wait: what its frames made us say is sent, by another thread. */
+    /**
+     * Signals that the reader thread is about to block. Output generated by the preceding frames is
+     * flushed on another thread.
+     */
     public void readComplete() {
         writer.flushAsync();
     }
 
-    /** The server has gone: every call fails with UNAVAILABLE. */
+    /** Signals that the server has disconnected. All calls fail with UNAVAILABLE. */
     public void disconnected(String reason) {
         abort(Status.UNAVAILABLE.withDescription(reason));
     }
@@ -257,12 +271,13 @@ public final class GrpcClientConnection extends Channel {
             case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(stream, payload, offset, length);
             case Http2Frames.SETTINGS -> settings(flags, stream, payload, offset, length);
-            case Http2Frames.PUSH_PROMISE -> throw protocolError("PUSH_PROMISE, though disabled");
+            case Http2Frames.PUSH_PROMISE ->
+                    throw protocolError("PUSH_PROMISE although push is disabled");
             case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
             case Http2Frames.GOAWAY -> goAway(stream, payload, offset, length);
             case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(stream, payload, offset, length);
             default -> {
-                // PRIORITY is not for clients; RFC 9113 §5.5: unknown types are ignored.
+                // Clients ignore PRIORITY, and unknown frame types must be ignored (RFC 9113 §5.5).
             }
         }
         return !closed.get();
@@ -285,7 +300,7 @@ public final class GrpcClientConnection extends Channel {
         }
         GrpcClientCall<?, ?> call = streams.get(stream);
         if (call != null) {
-            // Otherwise of a call that has been cancelled; the server may not know yet.
+            // Otherwise the call has been cancelled, which the server may not know yet.
             boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
             call.onData(payload, start, closeStatus - start, length, endStream);
         }
@@ -295,7 +310,7 @@ public final class GrpcClientConnection extends Channel {
         receiveWindow -= length;
         if (receiveWindow < 0) {
             throw new Http2ConnectionException(
-                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA over the connection's window");
+                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA exceeds the connection window");
         }
         unacknowledgedBytes += length;
         if (unacknowledgedBytes >= settings.connectionWindowBytes() / WINDOW_UPDATE_DIVISOR) {
@@ -349,7 +364,7 @@ public final class GrpcClientConnection extends Channel {
     private void onHeaderBlock(
             int stream, boolean endStream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        // Decoded even when nobody wants it: the table must stay in step with the server's.
+        // Decodes even for a closed stream, to keep the HPACK table in sync with the server's.
         ReceivedHeaders headers = hpack.decode(payload, offset, length);
         GrpcClientCall<?, ?> call = streams.get(stream);
         if (call != null) {
@@ -397,7 +412,8 @@ public final class GrpcClientConnection extends Channel {
             case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
                 if (value < 0) {
                     throw new Http2ConnectionException(
-                            Http2ErrorCode.FLOW_CONTROL_ERROR, "initial window over 2^31-1");
+                            Http2ErrorCode.FLOW_CONTROL_ERROR,
+                            "SETTINGS_INITIAL_WINDOW_SIZE exceeds 2^31-1");
                 }
                 writer.setInitialWindowSize(value, this::openStreams);
             }
@@ -411,7 +427,7 @@ public final class GrpcClientConnection extends Channel {
                     writer.setMaxConcurrentStreams(Integer.toUnsignedLong(value));
             case Http2Frames.SETTING_HEADER_TABLE_SIZE -> writer.setHeaderTableSize(value);
             default -> {
-                // Not for a client, or unknown.
+                // Unknown, or irrelevant to a client.
             }
         }
     }
@@ -435,7 +451,10 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    /** The server takes no more calls; those after the named one it has not looked at. */
+    /**
+     * Handles GOAWAY. The server accepts no new calls, and has not processed streams above the last
+     * stream ID.
+     */
     private void goAway(int stream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (stream != 0 || length < 8) {
@@ -444,7 +463,7 @@ public final class GrpcClientConnection extends Channel {
         int lastStreamId = Http2Frames.getInt(payload, offset) & 0x7fffffff;
         int code = Http2Frames.getInt(payload, offset + 4);
         String description =
-                "the server goes away: "
+                "received GOAWAY: "
                         + Http2ErrorCode.name(code)
                         + ' '
                         + new String(payload, offset + 8, length - 8, StandardCharsets.UTF_8);
@@ -486,7 +505,7 @@ public final class GrpcClientConnection extends Channel {
             return;
         }
         if (increment == 0 || !writer.streamWindowUpdate(call.outboundStream(), increment)) {
-            call.abort(Status.INTERNAL.withDescription("the server broke a stream's window"));
+            call.abort(Status.INTERNAL.withDescription("invalid WINDOW_UPDATE from the server"));
         }
     }
 
@@ -494,7 +513,7 @@ public final class GrpcClientConnection extends Channel {
         return new Http2ConnectionException(Http2ErrorCode.PROTOCOL_ERROR, message);
     }
 
-    // ---- what calls need
+    // ---- Package-private support for calls
 
     GrpcClientSettings settings() {
         return settings;
@@ -531,7 +550,9 @@ public final class GrpcClientConnection extends Channel {
     }
 
     /**
-     * @return false when no call can be started here any more
+     * Registers a call and opens its stream.
+     *
+     * @return false if the connection accepts no new calls
      */
     boolean start(GrpcClientCall<?, ?> call, byte[] headers) {
         calls.add(call);
@@ -542,12 +563,12 @@ public final class GrpcClientConnection extends Channel {
         return false;
     }
 
-    /** Called with the lock of the outbound held. */
+    /** Called with the writer's lock held. */
     void onStreamOpened(GrpcClientCall<?, ?> call, int stream) {
         streams.put(stream, call);
     }
 
-    /** The call is over, for the server too. */
+    /** Unregisters a call whose stream is closed. */
     void onCallClosed(GrpcClientCall<?, ?> call) {
         calls.remove(call);
         if (call.outboundStream().id != 0) {
@@ -558,12 +579,12 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    /** Why a call cannot be started. */
+    /** Returns the status for a call that cannot be started. */
     Status unavailableStatus() {
         return NotProcessedException.status(String.valueOf(closeStatus.getDescription()));
     }
 
-    // ---- the end
+    // ---- Shutdown
 
     private void closeIfDrained() {
         if (draining && calls.isEmpty()) {
@@ -571,13 +592,16 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    /** Opens no new calls and closes when the last one has ended. */
+    /**
+     * Starts a graceful shutdown: rejects new calls, and closes the connection after the last
+     * active one.
+     */
     public void shutdown() {
-        goAway("the client goes away");
+        goAway("the client is shutting down");
         closeIfDrained();
     }
 
-    /** Ends at once: every call fails with this status. Harmless when repeated. */
+    /** Closes the connection immediately and fails all calls with the given status. Idempotent. */
     public void shutdownNow(Status reason) {
         draining = true;
         failCalls(reason);
@@ -590,7 +614,7 @@ public final class GrpcClientConnection extends Channel {
             keepAlive.stop();
             writer.queueUnlimitedControlFrame(Http2Frames.goAway(0, Http2ErrorCode.NO_ERROR, ""));
             writer.closeWhenDrained();
-            // A server that reads no more must not keep the socket open.
+            // Closes the socket even if the server has stopped reading.
             schedule(sink::close, TimeUnit.SECONDS.toNanos(1));
             listener.onClosed(reason);
         }

@@ -6,22 +6,24 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Limits and timings of a {@link GrpcClientConnection}.
+ * The limits and timeouts of a {@link GrpcClientConnection}.
  *
- * @param maxMessageBytes largest response message, also after decompression; 1 to 2^31-1
- * @param maxSendBytes largest request message; 1 to 2^31-1
- * @param maxHeaderListBytes largest response header list in HTTP/2's count
- * @param streamWindowBytes how far the server may run ahead of a call that does not read, 64 KiB to
- *     2^31-1
- * @param connectionWindowBytes how much may be on the wire over all calls, 64 KiB to 2^31-1; given
- *     back as it arrives, so that a call that does not read never holds up the others
- * @param streamQueueBytes request bytes waiting for the server's window in one call; {@code
- *     sendMessage} blocks above it
- * @param keepAliveInterval quiet time after which a PING is sent; zero for never
- * @param keepAliveTimeout how long to wait for any byte after that PING before every call fails
+ * @param maxMessageBytes the maximum size of a response message, both before and after
+ *     decompression; 1 to 2^31-1
+ * @param maxSendBytes the maximum size of a request message; 1 to 2^31-1
+ * @param maxHeaderListBytes the maximum size of a response header list, as defined for
+ *     SETTINGS_MAX_HEADER_LIST_SIZE
+ * @param streamWindowBytes the flow-control window of each stream, which bounds the unread data of
+ *     a call; 64 KiB to 2^31-1
+ * @param connectionWindowBytes the flow-control window of the connection; 64 KiB to 2^31-1. It is
+ *     replenished as data arrives, so a call that does not read never blocks other calls
+ * @param streamQueueBytes the number of request bytes queued in one call above which {@code
+ *     sendMessage} blocks
+ * @param keepAliveInterval the idle time after which a PING is sent; zero disables pings
+ * @param keepAliveTimeout how long to wait for any data after that PING before failing all calls
  *     with UNAVAILABLE
- * @param keepAliveWithoutCalls whether to send it also while no call is open
- * @param userAgent what the server sees as {@code user-agent}
+ * @param keepAliveWithoutCalls whether to send pings while no call is active
+ * @param userAgent the value of the {@code user-agent} header
  */
 public record GrpcClientSettings(
         int maxMessageBytes,
@@ -36,7 +38,10 @@ public record GrpcClientSettings(
         String userAgent) {
     private static final int MIB = 1 << 20;
 
-    /** clientv3's limits: 2 MiB to send, no limit to receive, no PINGs. */
+    /**
+     * The defaults of etcd's clientv3: requests of at most 2 MiB, responses of any size, and no
+     * keepalive pings.
+     */
     public static final GrpcClientSettings DEFAULTS =
             new GrpcClientSettings(
                     Integer.MAX_VALUE,
@@ -65,7 +70,8 @@ public record GrpcClientSettings(
 
     private static void requireAtLeast(String name, int value, int min) {
         if (value < min) {
-            throw new IllegalArgumentException(name + " is " + value + ", at least " + min);
+            throw new IllegalArgumentException(
+                    name + " must be at least " + min + ", but is " + value);
         }
     }
 

@@ -3,9 +3,9 @@ package io.quorate.api.http.grpc.client;
 import io.grpc.Status;
 
 /**
- * The cause in the status of a call that the server has surely not begun to process: the request
- * never left, or the server said so with REFUSED_STREAM or a GOAWAY that names an earlier call. Any
- * such call may be made again elsewhere, a write too.
+ * The cause in the status of a call that the server has certainly not processed: the request was
+ * never sent, the server refused it with REFUSED_STREAM, or a GOAWAY named an earlier stream as the
+ * last one. Such a call is safe to retry on another connection, even if it is a write.
  */
 public final class NotProcessedException extends Exception {
     private static final long serialVersionUID = 1;
@@ -14,12 +14,12 @@ public final class NotProcessedException extends Exception {
         super(message, null, false, false);
     }
 
-    /** True for a status with this cause. */
+    /** Returns whether the cause of a status is this exception. */
     public static boolean isCauseOf(Status status) {
         return status.getCause() instanceof NotProcessedException;
     }
 
-    /** UNAVAILABLE with this cause. */
+    /** Returns an UNAVAILABLE status with this exception as its cause. */
     public static Status status(String message) {
         return Status.UNAVAILABLE
                 .withDescription(message)

@@ -4,9 +4,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Work that any thread may ask for at any time and that runs on one thread at a time: a wish during
- * a run makes one more run after it. Between runs it has no thread. Sending on a stream is such
- * work: answers come from many threads, and {@code io.grpc.ServerCall} takes them from one.
+ * A task that any thread may schedule at any time, and that never runs concurrently with itself.
+ * All requests made during a run are coalesced into one further run. It uses no thread between
+ * runs. Thread-safe.
+ *
+ * <p>A typical use is sending on a stream: many threads produce responses, but {@code
+ * io.grpc.ServerCall} is not thread-safe.
  */
 public final class CoalescingTask {
     private final Executor executor;
@@ -14,14 +17,16 @@ public final class CoalescingTask {
     private final AtomicInteger pendingRequests = new AtomicInteger();
 
     /**
-     * @param executor takes every task and does not run it in the caller's thread
+     * Creates a task.
+     *
+     * @param executor must accept every task, and must not run it on the calling thread
      */
     public CoalescingTask(Executor executor, Runnable work) {
         this.executor = executor;
         this.work = work;
     }
 
-    /** Makes the work run once more, soon, elsewhere. Does not wait. */
+    /** Ensures that the task runs at least once more, on the executor. Does not block. */
     public void schedule() {
         if (pendingRequests.getAndIncrement() == 0) {
             executor.execute(this::run);

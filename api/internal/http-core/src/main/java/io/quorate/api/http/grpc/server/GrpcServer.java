@@ -20,10 +20,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the connections of one server share: services, limits, threads, time. Has no socket; a
- * listener {@link #open}s a connection for each client.
- *
- * <p>Thread-safe.
+ * The state shared by all connections of a server: services, limits, executor and timer. It has no
+ * socket; a listener calls {@link #open} for each accepted connection. Thread-safe.
  */
 public final class GrpcServer {
     private final MethodRegistry methods;
@@ -37,11 +35,15 @@ public final class GrpcServer {
     private volatile boolean stopping;
 
     /**
-     * @param executor runs handlers and socket writes, both of which may block: a virtual thread
-     *     for each task. Must not run tasks in the caller's thread, nor wait for room
-     * @param timer for deadlines, keepalive and stop; its tasks are short. Stays the caller's
-     * @param ticker the clock that goes with the timer
-     * @throws IllegalArgumentException when two services have a method of the same name
+     * Creates a server.
+     *
+     * @param executor runs handlers and socket writes, both of which may block; normally one
+     *     virtual thread per task. It must neither run tasks on the calling thread nor block the
+     *     caller
+     * @param timer runs short deadline, keepalive and shutdown tasks; the caller remains
+     *     responsible for shutting it down
+     * @param ticker the clock that the timer uses
+     * @throws IllegalArgumentException if two services define the same method
      */
     public GrpcServer(
             Collection<ServerServiceDefinition> services,
@@ -58,16 +60,17 @@ public final class GrpcServer {
         this.traffic = traffic;
     }
 
-    /** As below, for a connection with nothing but gRPC on it. */
+    /** Opens a connection that serves only gRPC. */
     public GrpcServerConnection open(ByteSink sink, Attributes attributes) {
         return open(sink, attributes, HttpHandler.NONE);
     }
 
     /**
-     * Starts a connection. SETTINGS are written to the sink by this thread.
+     * Opens a connection. The calling thread writes the initial SETTINGS to the sink.
      *
-     * @param attributes what handlers see as {@code ServerCall.getAttributes()}
-     * @param httpHandler serves what is not gRPC; what it does not serve is answered with 415
+     * @param attributes returned to handlers by {@code ServerCall.getAttributes()}
+     * @param httpHandler handles requests other than gRPC; those that it does not accept get status
+     *     415
      */
     public GrpcServerConnection open(
             ByteSink sink, Attributes attributes, HttpHandler httpHandler) {
@@ -81,10 +84,10 @@ public final class GrpcServer {
     }
 
     /**
-     * Stops gracefully: every client is told to go elsewhere, open calls may end by themselves
-     * within the grace, then they are cancelled and their connections closed.
+     * Starts a graceful shutdown. All clients receive GOAWAY. Active calls may complete within the
+     * grace period; afterwards they are cancelled and their connections are closed.
      *
-     * @return completes when no connection is left
+     * @return a future that completes when all connections are closed
      */
     public CompletableFuture<Void> stop(Duration gracePeriod) {
         stopping = true;
@@ -97,14 +100,14 @@ public final class GrpcServer {
         return drained;
     }
 
-    /** Ends every connection at once; open calls are cancelled. */
+    /** Closes all connections immediately and cancels their calls. */
     public void stopNow() {
         stopping = true;
         connections.forEach(
                 connection -> connection.closeWithGoAway(Http2ErrorCode.NO_ERROR, "stopped"));
     }
 
-    /** Connections open now. */
+    /** Returns the number of open connections. */
     public int connectionCount() {
         return connections.size();
     }

@@ -21,26 +21,27 @@ import io.quorate.api.http.http2.OutboundStream;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 
 /**
- * One call: an {@code io.grpc.ServerCall} on an HTTP/2 stream.
+ * An {@code io.grpc.ServerCall} on an HTTP/2 stream.
  *
- * <p>Listener callbacks run one after another in {@link #run}, on a thread of the server's executor
- * that lives only while there is something to tell; an idle stream has none. What happened is noted
- * under the monitor by the thread that learns it (reader, timer, writer, handler) and told in this
- * order:
+ * <p>Listener callbacks run serially in {@link #run}, on an executor thread that exists only while
+ * events are pending, so an idle stream uses no thread. The thread that observes an event (reader,
+ * timer, writer or handler) records it under the monitor, and events are delivered in this order:
  *
  * <pre>
- *   start -> ready | message | halfClose -> ... -> complete     all was sent
- *                                               -> cancel       reset, disconnect, deadline, failure
+ *   start -> ready | message | halfClose -> ... -> complete   response fully sent
+ *                                               -> cancel     reset, disconnect, deadline, failure
  * </pre>
  *
- * A call whose client sends one message is started when that message and the end of the request
- * have come, so its handler runs in one go.
+ * If the method takes a single request, the call starts only after that message and END_STREAM have
+ * arrived, so that the handler runs in one task.
  *
- * <p>Lock order: {@link Http2Writer}'s lock, then this monitor; nothing is called with the monitor
- * held.
+ * <p>Lock order: the lock of {@link Http2Writer}, then this monitor. No callback runs under the
+ * monitor.
  */
 final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         implements Runnable, ServerStream, OutboundStream.Listener {
@@ -67,25 +68,26 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     private final OutboundStream outboundStream;
     private final MessageDeframer deframer;
 
-    // Touched by run() only.
+    // Confined to run().
     private ServerCall.Listener<Q> listener = new NoopListener<>();
-    private Decompressor decompressor = Codec.Identity.NONE;
+    private @Nullable Decompressor decompressor = Codec.Identity.NONE;
 
-    // Touched by the handler's side only, which io.grpc requires to be one thread at a time.
-    private byte[] responseHeaders;
+    // Confined to the handler, which the ServerCall contract limits to one thread at a time.
+    private byte @Nullable [] responseHeaders;
     private boolean responseHeadersSent;
-    private byte[] pendingResponse;
+    private byte @Nullable [] pendingResponse;
     private Compressor compressor = Codec.Identity.NONE;
     private boolean compressMessages = true;
 
-    // Guarded by the monitor.
+    // Guarded by this.
     private boolean running;
     private boolean started;
     private boolean startable;
     private boolean ready;
     private boolean halfClosed;
     private boolean closed;
-    // Closed on the handler's behalf. Its other threads cannot know that, and may still respond.
+    // Set if the call was closed on the handler's behalf. The handler's other threads cannot know
+    // this and may still respond.
     private boolean aborted;
     private boolean finished;
     private boolean cancelled;
@@ -119,9 +121,9 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         return headers;
     }
 
-    // ---- what the connection tells
+    // ---- Events from the connection
 
-    /** The stream is known to the connection: a streaming call starts. */
+    /** Starts a client-streaming call once the connection has registered its stream. */
     void onRegistered() {
         scheduleCallbacks();
     }
@@ -176,12 +178,15 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
             cancelled = true;
             startable = true;
         }
-        // Before the listener hears of it: a handler that blocks looks at its Context.
+        // Cancels the Context first, because a blocked handler cannot receive the callback.
         context.cancel(Status.CANCELLED.asRuntimeException());
         scheduleCallbacks();
     }
 
-    /** The deadline of grpc-timeout has passed: the client is told, the handler is cancelled. */
+    /**
+     * Sends DEADLINE_EXCEEDED to the client and cancels the handler when {@code grpc-timeout}
+     * expires.
+     */
     void onDeadline() {
         synchronized (this) {
             if (finished || cancelled) {
@@ -202,7 +207,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
             startable = true;
         }
         deframer.discard();
-        // Otherwise the stream counts as open until its trailers have been sent.
+        // Without a reset, the stream remains open until its trailers have been sent.
         if (reset) connection.onStreamClosed(outboundStream.id);
         scheduleCallbacks();
         connection.writer().flushAsync();
@@ -225,7 +230,10 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         scheduleCallbacks();
     }
 
-    /** True for a call that has not begun and is not to be ended: it can wait for better times. */
+    /**
+     * Returns whether the call has neither started nor failed, and so may be deferred while the
+     * connection is overloaded.
+     */
     private synchronized boolean isDeferrable() {
         return !started && !cancelled && failure.isOk();
     }
@@ -240,7 +248,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         connection.dispatch(this, isDeferrable());
     }
 
-    // ---- the callbacks
+    // ---- Listener callbacks
 
     @Override
     public void run() {
@@ -356,8 +364,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         }
         deframer.resetDemand();
         listener = definition.getServerCallHandler().startCall(this, metadata);
-        // io.grpc: onReady follows the start when there is room, so that a handler may begin to
-        // send.
+        // As in grpc-java, onReady follows the start so that a streaming handler can begin sending.
         synchronized (this) {
             ready = !method.getType().serverSendsOneMessage();
         }
@@ -376,8 +383,8 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
                 connection.settings().maxMessageBytes());
     }
 
-    /** A handler that throws gives up its right to answer; what it answered before stays. */
-    private void closeAfterException(Status status, Metadata trailers) {
+    /** Closes the call after the handler has thrown, unless the handler had already closed it. */
+    private void closeAfterException(Status status, @Nullable Metadata trailers) {
         synchronized (this) {
             if (closed || cancelled) {
                 return;
@@ -405,7 +412,8 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     @Override
     public void request(int messages) {
         if (messages < 1) {
-            throw new IllegalArgumentException("request(" + messages + "), at least 1");
+            throw new IllegalArgumentException(
+                    "the number of requested messages must be positive: " + messages);
         }
         deframer.request(messages);
         scheduleCallbacks();
@@ -414,7 +422,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     @Override
     public void sendHeaders(Metadata metadata) {
         if (responseHeaders != null || responseHeadersSent) {
-            throw new IllegalStateException("headers have been sent already");
+            throw new IllegalStateException("headers already sent");
         }
         responseHeaders = GrpcHeaders.responseHeaders(metadata, compressor.getMessageEncoding());
         if (!method.getType().serverSendsOneMessage()) {
@@ -432,8 +440,9 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     /**
      * {@inheritDoc}
      *
-     * <p>Of a method that answers once the message leaves with the status, in one write. Otherwise
-     * blocks while the call's queue is above its limit: see {@link GrpcServerSettings}.
+     * <p>If the method has a single response, the message is held back and sent in one write with
+     * the status. Otherwise this method blocks while the call's queue exceeds {@link
+     * GrpcServerSettings#streamQueueBytes}.
      */
     @Override
     public void sendMessage(S message) {
@@ -467,7 +476,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         synchronized (this) {
             if (closed) {
                 if (aborted) return;
-                throw new IllegalStateException("the call is closed already");
+                throw new IllegalStateException("call already closed");
             }
             closed = true;
             if (cancelled) {
@@ -476,7 +485,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         }
         deframer.discard();
         if (method.getType().serverSendsOneMessage() && status.isOk() && pendingResponse == null) {
-            // A client would wait for the message; io.grpc calls this an INTERNAL error.
+            // The client would wait for the missing message. grpc-java also reports INTERNAL.
             sendTrailers(
                     Status.INTERNAL.withDescription("Completed without a response"),
                     new Metadata());
@@ -485,14 +494,14 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         sendTrailers(status, trailers);
     }
 
-    /** Sends what was held back, and the trailers. */
+    /** Sends any pending headers and response message, followed by the trailers. */
     private void sendTrailers(Status status, Metadata trailers) {
         byte[] message = status.isOk() ? pendingResponse : null;
         pendingResponse = null;
         boolean withHeaders = responseHeadersSent || message != null;
         byte[] headerBlock = message == null ? null : responseHeaders;
         if (!withHeaders && responseHeaders != null) {
-            // Metadata the handler has set must arrive even when the call fails.
+            // Headers set by the handler must reach the client even if the call fails.
             headerBlock = responseHeaders;
             withHeaders = true;
         }
@@ -521,18 +530,15 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         compressMessages = enabled;
     }
 
-    /**
-     * Compresses the answers, if the client says that it can read the encoding; without effect if
-     * it does not.
-     */
+    /** Enables response compression. Has no effect unless the client accepts the encoding. */
     @Override
     public void setCompression(String name) {
         if (responseHeaders != null || responseHeadersSent) {
-            throw new IllegalStateException("headers have been sent already");
+            throw new IllegalStateException("headers already sent");
         }
         Compressor requested = connection.server().compressors().lookupCompressor(name);
         if (requested == null) {
-            throw new IllegalArgumentException("no compressor named " + name);
+            throw new IllegalArgumentException("unknown compressor " + name);
         }
         if (clientAcceptsEncoding(name)) {
             compressor = requested;

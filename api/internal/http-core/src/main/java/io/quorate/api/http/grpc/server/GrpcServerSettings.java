@@ -6,33 +6,35 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Limits and timings of every connection of a {@link GrpcServer}.
+ * The limits and timeouts that apply to each connection of a {@link GrpcServer}.
  *
- * @param maxMessageBytes largest request message, also after decompression; 1 to 2^31-1 (GS-04)
- * @param maxHeaderListBytes largest request header list in HTTP/2's count (names + values + 32 for
- *     each field); a longer one is answered with 431
- * @param maxConcurrentStreams calls a client may have open at once, 1 to 2^32-1; 2^32-1 announces
- *     no limit (GS-08)
- * @param streamWindowBytes how far a client may run ahead of a call that does not read, 64 KiB to
- *     2^31-1
- * @param connectionWindowBytes how much may be on the wire over all streams, 64 KiB to 2^31-1;
- *     given back as it arrives, so that a call that does not read never holds up the others
- * @param inboundBufferBytes request bytes held for all calls of a connection together; the call
- *     whose data would pass it ends with RESOURCE_EXHAUSTED
- * @param streamQueueBytes response bytes waiting for the client's window in one call; {@code
- *     sendMessage} blocks above it
- * @param outboundBufferBytes response bytes waiting in a connection above which new calls wait for
- *     older answers to leave before they start
- * @param keepAliveInterval quiet time after which the server sends a PING; zero for never (GS-07)
- * @param keepAliveTimeout how long to wait for any byte after that PING before closing
- * @param permitKeepAliveTime a client may send a PING this often (GS-06); zero for as it likes
- * @param permitKeepAliveWithoutCalls whether it may also without an open call; if not, once in two
- *     hours
- * @param maxResets calls a client may cancel before anything was answered, without limit on the
- *     others, per {@code floodInterval}
- * @param maxControlFrames SETTINGS, PING, PRIORITY, empty DATA and frames on ended streams that
- *     cost work and carry nothing, per {@code floodInterval}
- * @param floodInterval the interval the two flood limits count in
+ * @param maxMessageBytes the maximum size of a request message, both before and after
+ *     decompression; 1 to 2^31-1
+ * @param maxHeaderListBytes the maximum size of a request header list (names and values, plus 32
+ *     bytes per field); larger requests get status 431
+ * @param maxConcurrentStreams the maximum number of concurrent calls, 1 to 2^32-1; the value 2^32-1
+ *     advertises no limit
+ * @param streamWindowBytes the flow-control window of each stream, which bounds the unread data of
+ *     a call; 64 KiB to 2^31-1
+ * @param connectionWindowBytes the flow-control window of the connection; 64 KiB to 2^31-1. It is
+ *     replenished as data arrives, so a call that does not read never blocks other calls
+ * @param inboundBufferBytes the maximum number of request bytes buffered for all calls of a
+ *     connection; the call that exceeds it fails with RESOURCE_EXHAUSTED
+ * @param streamQueueBytes the number of response bytes queued in one call above which {@code
+ *     sendMessage} blocks
+ * @param outboundBufferBytes the number of response bytes queued in a connection above which new
+ *     calls are deferred until earlier responses have been sent
+ * @param keepAliveInterval the idle time after which the server sends a PING; zero disables pings
+ * @param keepAliveTimeout how long to wait for any data after that PING before closing the
+ *     connection
+ * @param permitKeepAliveTime the minimum interval between client PINGs; zero for no limit
+ * @param permitKeepAliveWithoutCalls whether that interval also applies without active calls;
+ *     otherwise one PING per two hours is permitted
+ * @param maxResets the maximum number of calls per {@code floodInterval} that a client may reset
+ *     before they have a response. Later resets are not limited
+ * @param maxControlFrames the maximum number of frames without application data per {@code
+ *     floodInterval}: SETTINGS, PING, PRIORITY, empty DATA, and frames on closed streams
+ * @param floodInterval the interval to which the two flood limits apply
  */
 public record GrpcServerSettings(
         int maxMessageBytes,
@@ -51,13 +53,15 @@ public record GrpcServerSettings(
         int maxControlFrames,
         Duration floodInterval) {
 
-    /** No limit on concurrent streams. */
+    /** The value of {@link #maxConcurrentStreams} that means no limit. */
     public static final long UNLIMITED_STREAMS = 0xffff_ffffL;
 
     private static final int MIB = 1 << 20;
 
     /**
-     * etcd's defaults where etcd has one: 2 MiB messages, pings 2 h / 20 s / 5 s, no stream limit.
+     * The defaults, which match etcd's where it has them: messages of at most 2 MiB, no stream
+     * limit, a keepalive interval of 2 h, a keepalive timeout of 20 s, and a minimum ping interval
+     * of 5 s.
      */
     public static final GrpcServerSettings DEFAULTS =
             new GrpcServerSettings(
@@ -95,13 +99,14 @@ public record GrpcServerSettings(
         requireAtLeast("maxControlFrames", maxControlFrames, 1);
         requireAtLeast("floodInterval (nanoseconds)", floodInterval.toNanos(), 1);
         if (maxConcurrentStreams > UNLIMITED_STREAMS) {
-            throw new IllegalArgumentException("maxConcurrentStreams is over 2^32-1");
+            throw new IllegalArgumentException("maxConcurrentStreams must be at most 2^32-1");
         }
     }
 
     private static void requireAtLeast(String name, long value, long min) {
         if (value < min) {
-            throw new IllegalArgumentException(name + " is " + value + ", at least " + min);
+            throw new IllegalArgumentException(
+                    name + " must be at least " + min + ", but is " + value);
         }
     }
 
@@ -143,7 +148,7 @@ public record GrpcServerSettings(
                 floodInterval);
     }
 
-    /** The three durations of etcd's {@code --grpc-keepalive-*} flags. */
+    /** Returns a copy with the values of etcd's three {@code --grpc-keepalive-*} flags. */
     public GrpcServerSettings withKeepAlive(Duration minTime, Duration interval, Duration timeout) {
         return new GrpcServerSettings(
                 maxMessageBytes,

@@ -7,12 +7,12 @@ import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Judges a client's PINGs as grpc does (gRFC A8, GS-06): one that comes sooner than allowed is a
- * strike, the third strike ends the connection with {@code too_many_pings}. Without open calls one
- * in two hours is allowed, unless the settings permit more. Sending HEADERS or DATA wipes the
- * strikes: a client that measures a busy connection does no harm.
+ * Enforces gRPC's server-side keepalive policy (gRFC A8). A PING that arrives too early is a
+ * strike, and the third strike closes the connection with {@code too_many_pings}. Without active
+ * calls, one PING per two hours is allowed unless the settings permit more. Sending HEADERS or DATA
+ * resets the strikes, because pings on a busy connection are harmless.
  *
- * <p>Not thread-safe: the reader thread.
+ * <p>Confined to the reader thread.
  */
 final class KeepAliveEnforcer {
     private static final int MAX_STRIKES = 2;
@@ -31,14 +31,16 @@ final class KeepAliveEnforcer {
         this.ticker = ticker;
     }
 
-    /** We have sent HEADERS or DATA since the last PING. */
+    /** Called if HEADERS or DATA frames have been sent since the last PING. */
     void resetStrikes() {
         pingSeen = false;
         strikes = 0;
     }
 
     /**
-     * @throws Http2ConnectionException ENHANCE_YOUR_CALM at the third strike
+     * Records a PING from the client.
+     *
+     * @throws Http2ConnectionException ENHANCE_YOUR_CALM on the third strike
      */
     void onPing(boolean callsOpen) throws Http2ConnectionException {
         long now = ticker.nanoTime();

@@ -11,13 +11,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The methods of a server by the {@code :path} that names them. Immutable. */
+/** The methods of a server, indexed by {@code :path}. Immutable. */
 final class MethodRegistry {
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final Set<String> services = new HashSet<>();
 
     /**
-     * @throws IllegalArgumentException when two services have a method of the same name
+     * Indexes the methods of the given services.
+     *
+     * @throws IllegalArgumentException if two services define the same method
      */
     MethodRegistry(Collection<ServerServiceDefinition> definitions) {
         for (ServerServiceDefinition service : definitions) {
@@ -35,7 +37,7 @@ final class MethodRegistry {
         return Optional.ofNullable(methods.get(path));
     }
 
-    /** The status of a call to a path that is not there, in grpc-go's words. */
+    /** Returns the status for an unknown path, with grpc-go's description. */
     Status unimplementedStatus(String path) {
         int slash = path.lastIndexOf('/');
         if (slash <= 0) {

@@ -16,18 +16,21 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Arrays;
 
 /**
- * A request on an HTTP/2 connection that is not gRPC, and its answer.
+ * An HTTP/2 stream that carries a plain HTTP request instead of a gRPC call.
  *
- * <p>What the reader learns is queued, and told to the {@link HttpRequestListener} on a thread of
- * the server's executor that lives only while there is something to tell. The client gets credit
- * for its window when the call has taken the bytes, so a call that waits holds at most a window.
+ * <p>The reader thread queues the request body, and an executor thread, which exists only while
+ * events are pending, delivers it to the {@link HttpRequestListener}. The flow-control window is
+ * replenished after the listener has consumed the data, so a blocked listener buffers at most one
+ * window.
  *
- * <p>Lock order: {@link Http2Writer}'s lock, then this monitor; nothing is called with the monitor
- * held.
+ * <p>Lock order: the lock of {@link Http2Writer}, then this monitor. No callback runs under the
+ * monitor.
  */
 final class PlainHttpStream
         implements ServerStream, HttpResponseWriter, OutboundStream.Listener, Runnable {
@@ -38,14 +41,14 @@ final class PlainHttpStream
     private final HttpRequest request;
     private final OutboundStream outboundStream;
 
-    /** Null until the request is open; it may be answered before. */
+    /** Null until the handler has returned it. The handler may respond before that. */
     private volatile HttpRequestListener listener;
 
-    // Touched by the threads that answer, one at a time.
+    // Confined to the responding thread.
     private byte[] extraHeaders = EMPTY;
 
-    /** Of an answer that has begun and of which nothing has left; null else. */
-    private byte[] pendingHead;
+    /** The encoded head of a streaming response until it is sent; null otherwise. */
+    private byte @Nullable [] pendingHead;
 
     // Guarded by this.
     private final ArrayDeque<byte[]> body = new ArrayDeque<>(2);
@@ -66,7 +69,7 @@ final class PlainHttpStream
         this.receiveWindow = connection.settings().streamWindowBytes();
     }
 
-    /** The stream is known to the connection. */
+    /** Passes the request to the handler, once the connection has registered this stream. */
     void open(HttpHandler handler) {
         HttpRequestListener newListener = handler.open(request, this);
         boolean alreadyCancelled;
@@ -89,7 +92,7 @@ final class PlainHttpStream
         return headers;
     }
 
-    // ---- the request
+    // ---- Request
 
     @Override
     public void onData(
@@ -100,9 +103,9 @@ final class PlainHttpStream
             if (receiveWindow < 0) {
                 throw new Http2ConnectionException(
                         Http2ErrorCode.FLOW_CONTROL_ERROR,
-                        "DATA over the window of stream " + outboundStream.id);
+                        "DATA exceeds the window of stream " + outboundStream.id);
             }
-            // Padding is nobody's to take.
+            // Padding is never delivered, so it counts as consumed.
             unacknowledgedBytes += flowControlledBytes - length;
             if (!terminated && length > 0) {
                 body.add(Arrays.copyOfRange(bytes, offset, offset + length));
@@ -156,7 +159,9 @@ final class PlainHttpStream
         connection.writer().flush();
     }
 
-    /** The next piece of the body, {@link #EMPTY} for its end, or null when none is there. */
+    /**
+     * Returns the next chunk of the body, {@link #EMPTY} at its end, or null if nothing is pending.
+     */
     private synchronized byte[] nextChunk() {
         running = hasPendingEvents();
         if (!running) {
@@ -189,7 +194,9 @@ final class PlainHttpStream
         }
     }
 
-    /** An answer in HTTP's words may have begun, so there is nothing to say but that it ends. */
+    /**
+     * Resets the stream. An HTTP response may already have started, so the status cannot be sent.
+     */
     @Override
     public void fail(Status status) {
         connection.writer().abort(outboundStream, Http2ErrorCode.ENHANCE_YOUR_CALM);
@@ -222,7 +229,7 @@ final class PlainHttpStream
         body.clear();
     }
 
-    // ---- the answer
+    // ---- Response
 
     @Override
     public void addHeaders(HeaderFields fields) {
@@ -301,7 +308,7 @@ final class PlainHttpStream
         }
     }
 
-    /** The client may still send; nobody takes it. */
+    /** Completes the stream. Any remaining request body is discarded. */
     @Override
     public void onFinished() {
         synchronized (this) {

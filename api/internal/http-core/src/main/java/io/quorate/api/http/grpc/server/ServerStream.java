@@ -5,27 +5,30 @@ import io.quorate.api.http.hpack.ReceivedHeaders;
 import io.quorate.api.http.http2.OutboundStream;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 
-/** A request of an HTTP/2 connection, as the connection sees it; told by the reader. */
+/**
+ * A request stream, gRPC or plain HTTP, from the perspective of its connection. The reader thread
+ * delivers its events.
+ */
 interface ServerStream {
     OutboundStream outboundStream();
 
     ReceivedHeaders requestHeaders();
 
     /**
-     * Payload of a DATA frame.
+     * Handles the payload of a DATA frame.
      *
-     * @param flowControlledBytes what the frame counts for flow control: payload and padding
-     * @param endStream whether END_STREAM came with it
+     * @param flowControlledBytes the size of the frame for flow control: payload and padding
+     * @param endStream whether the frame has END_STREAM
      */
     void onData(byte[] bytes, int offset, int length, int flowControlledBytes, boolean endStream)
             throws Http2ConnectionException;
 
-    /** END_STREAM has come. */
+    /** Handles END_STREAM. */
     void onRequestEnd();
 
-    /** The request cannot be served through the client's fault: it is answered with the status. */
+    /** Fails the request with the given status because of a client error. */
     void fail(Status status);
 
-    /** The client reset the stream, or the connection is gone. Nothing more is sent. */
+    /** Cancels the request after a reset or a disconnect. Nothing more is sent. */
     void cancel();
 }

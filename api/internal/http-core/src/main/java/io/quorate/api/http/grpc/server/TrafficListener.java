@@ -1,11 +1,11 @@
 package io.quorate.api.http.grpc.server;
 
 /**
- * Told of every read and write of client connections, in bytes as they pass the HTTP/2 layer
- * (inside TLS). Called from many threads; must be cheap and must not block. Metric row ME-27.
+ * Counts the bytes of client connections at the HTTP/2 layer, excluding TLS overhead.
+ * Implementations must be thread-safe and cheap, and must not block.
  */
 public interface TrafficListener {
-    /** Counts nothing. */
+    /** Discards all counts. */
     TrafficListener NONE =
             new TrafficListener() {
                 @Override
@@ -15,9 +15,9 @@ public interface TrafficListener {
                 public void sent(int bytes) {}
             };
 
-    /** Bytes read from a client, at least 1. */
+    /** Records a positive number of bytes read from a client. */
     void received(int bytes);
 
-    /** Bytes written to a client, at least 1. */
+    /** Records a positive number of bytes written to a client. */
     void sent(int bytes);
 }

@@ -3,12 +3,15 @@ package io.quorate.api.http.http2.frame;
 import java.util.Arrays;
 
 /**
- * Joins HEADERS and CONTINUATION frames to one header block (RFC 9113 §6.10). Bounded in bytes and
- * in fragments, so that neither a long block nor a stream of empty CONTINUATION frames
- * ("CONTINUATION flood") costs more than one block. Not thread-safe: the reader thread.
+ * Assembles HEADERS and CONTINUATION frames into one header block (RFC 9113 §6.10). Both the size
+ * and the number of fragments are bounded, which defends against oversized blocks and CONTINUATION
+ * floods. Confined to the reader thread.
  */
 public final class HeaderBlockAssembler {
-    /** A list of the largest size in frames of 16 KiB needs few; senders do not make tiny ones. */
+    /**
+     * A header list of the maximum size needs only a few 16 KiB frames, and legitimate senders do
+     * not use tiny ones.
+     */
     private static final int MAX_FRAGMENTS = 64;
 
     private final int maxBytes;
@@ -22,7 +25,7 @@ public final class HeaderBlockAssembler {
         this.maxBytes = maxBytes;
     }
 
-    /** True between a HEADERS without END_HEADERS and the frame that has it. */
+    /** Returns true between a HEADERS frame without END_HEADERS and the frame that sets it. */
     public boolean isInProgress() {
         return stream != 0;
     }
@@ -64,7 +67,7 @@ public final class HeaderBlockAssembler {
         length += count;
     }
 
-    /** The block has been decoded. */
+    /** Releases the block after it has been decoded. */
     public void reset() {
         stream = 0;
         block = new byte[0];

@@ -1,13 +1,13 @@
 package io.quorate.api.http.http2.frame;
 
 /**
- * The peer broke a rule that ends the whole connection (RFC 9113 §5.4.1). Becomes a GOAWAY with
- * {@link #code} and the message as debug data. Carries no stack trace: peers can provoke it.
+ * An HTTP/2 connection error (RFC 9113 §5.4.1). It results in a GOAWAY with {@link #code} and the
+ * message as debug data. It has no stack trace, because peers can trigger it at will.
  */
 public final class Http2ConnectionException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** What the GOAWAY says. */
+    /** The error code to send in the GOAWAY frame. */
     public final Http2ErrorCode code;
 
     public Http2ConnectionException(Http2ErrorCode code, String message) {

@@ -1,6 +1,6 @@
 package io.quorate.api.http.http2.frame;
 
-/** HTTP/2 error codes; the ordinal is the number on the wire (RFC 9113 §7). */
+/** HTTP/2 error codes (RFC 9113 §7). The ordinal is the wire value. */
 public enum Http2ErrorCode {
     NO_ERROR,
     PROTOCOL_ERROR,
@@ -19,7 +19,7 @@ public enum Http2ErrorCode {
 
     private static final Http2ErrorCode[] VALUES = values();
 
-    /** The name of a number on the wire, which may be one we do not know. */
+    /** Returns the name of a wire value, which may be an unknown code. */
     public static String name(int code) {
         return code >= 0 && code < VALUES.length ? VALUES[code].name() : "code " + code;
     }

@@ -1,19 +1,17 @@
 package io.quorate.api.http.http2.frame;
 
 /**
- * Cuts a byte stream into frames. Bytes may arrive in any split; whole frames are handed on
- * straight from the caller's array, only a frame cut by the end of an array is copied. Not
- * thread-safe: one reader thread.
- *
- * <p>Holds at most one frame: 9 + 16 384 bytes.
+ * Splits a byte stream into HTTP/2 frames. Input may be split at any byte. Complete frames are
+ * passed to the handler without copying; only a frame that spans two reads is buffered, so the
+ * reader holds at most 9 + 16,384 bytes. Confined to the reader thread.
  */
 public final class Http2FrameReader {
-    /** Takes frames; the payload array is the reader's, valid during the call only. */
+    /** Receives frames. The payload array is valid only during the callback. */
     public interface Handler {
         /**
-         * One frame, payload {@code [offset, offset + length)}.
+         * Handles one frame, whose payload is {@code [offset, offset + length)}.
          *
-         * @return false to stop reading: the rest of the bytes is not looked at
+         * @return false to stop reading and ignore the remaining input
          */
         boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
                 throws Http2ConnectionException;
@@ -27,7 +25,9 @@ public final class Http2FrameReader {
     private boolean stopped;
 
     /**
-     * @param preface bytes that must come before the first frame; may be empty
+     * Creates a reader.
+     *
+     * @param preface the bytes that must precede the first frame; may be empty
      */
     public Http2FrameReader(byte[] preface, Handler handler) {
         this.preface = preface;
@@ -35,10 +35,10 @@ public final class Http2FrameReader {
     }
 
     /**
-     * Takes the next bytes.
+     * Processes the next bytes.
      *
-     * @throws Http2ConnectionException PROTOCOL_ERROR for a wrong preface, FRAME_SIZE_ERROR for a
-     *     frame over 16 384 bytes, or what the handler throws
+     * @throws Http2ConnectionException PROTOCOL_ERROR for an invalid preface, FRAME_SIZE_ERROR for
+     *     a payload of more than 16,384 bytes, or any error from the handler
      */
     public void receive(byte[] bytes, int offset, int length) throws Http2ConnectionException {
         int end = offset + length;
@@ -59,7 +59,7 @@ public final class Http2FrameReader {
         }
     }
 
-    /** True when the handler asked to stop. */
+    /** Returns whether the handler has stopped the reader. */
     boolean isStopped() {
         return stopped;
     }
@@ -97,7 +97,8 @@ public final class Http2FrameReader {
 
     private void bufferPartial(byte[] bytes, int position, int length) {
         if (partialFrame.length < partialBytes + length) {
-            // Either a header or a whole frame: two sizes, so the array is not grown byte by byte.
+            // Grows once, from the header size to the maximum frame size, to avoid repeated
+            // copying.
             byte[] larger =
                     new byte[Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES];
             System.arraycopy(partialFrame, 0, larger, 0, partialBytes);
@@ -114,7 +115,7 @@ public final class Http2FrameReader {
                     Http2ErrorCode.FRAME_SIZE_ERROR,
                     "frame of "
                             + length
-                            + " bytes, at most "
+                            + " bytes exceeds the limit of "
                             + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
         }
         return Http2Frames.HEADER_BYTES + length;

@@ -3,13 +3,16 @@ package io.quorate.api.http.http2.frame;
 import java.nio.charset.StandardCharsets;
 
 /**
- * HTTP/2 frame layout: types, flags, settings ids, and the small frames built whole (RFC 9113 §4,
- * §6).
+ * HTTP/2 frame types, flags and settings identifiers, and encoders for control frames (RFC 9113 §4
+ * and §6).
  */
 public final class Http2Frames {
     public static final int HEADER_BYTES = 9;
 
-    /** The largest payload every endpoint must take, and the only one we announce. */
+    /**
+     * The maximum payload size that every endpoint must accept. This implementation never
+     * advertises a larger one.
+     */
     public static final int DEFAULT_MAX_FRAME_BYTES = 16_384;
 
     public static final int DEFAULT_WINDOW_BYTES = 65_535;
@@ -44,12 +47,12 @@ public final class Http2Frames {
 
     private Http2Frames() {}
 
-    /** What a client sends before its first frame (RFC 9113 §3.4); not to be changed by callers. */
+    /** Returns the client connection preface (RFC 9113 §3.4). Callers must not modify the array. */
     public static byte[] preface() {
         return PREFACE;
     }
 
-    /** Writes a 9-byte frame header at {@code offset}. */
+    /** Writes a 9-byte frame header at the given offset. */
     public static void putHeader(
             byte[] target, int offset, int length, int type, int flags, int stream) {
         target[offset] = (byte) (length >> 16);
@@ -101,7 +104,7 @@ public final class Http2Frames {
         return frame;
     }
 
-    /** A SETTINGS frame of alternating ids and values. */
+    /** Encodes a SETTINGS frame from alternating identifiers and values. */
     public static byte[] settings(int... idsAndValues) {
         int count = idsAndValues.length / 2;
         byte[] frame = new byte[HEADER_BYTES + 6 * count];

@@ -22,9 +22,9 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Our client's and our server's end of one connection, joined by two arrays. Nothing moves before
- * {@link #run}, which carries the bytes over in pieces of random size and runs the tasks of both
- * sides, in the test's thread, until nothing is left to do.
+ * A client connection and a server connection joined by in-memory pipes. {@link #run} transfers the
+ * bytes in chunks of random size and runs the tasks of both sides on the test thread, until both
+ * are idle.
  */
 public final class ConnectionPair {
     final ManualScheduler scheduler = new ManualScheduler();
@@ -79,7 +79,7 @@ public final class ConnectionPair {
                         });
     }
 
-    /** Bytes one side has written and the other has not read. */
+    /** The bytes that one side has written and the other has not read yet. */
     public static final class Pipe implements ByteSink {
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int writes;
@@ -142,7 +142,7 @@ public final class ConnectionPair {
         return call(method, CallOptions.DEFAULT, new Metadata());
     }
 
-    /** A call and what its listener was told. */
+    /** A client call that records its listener callbacks. */
     public static final class RecordingCall extends ClientCall.Listener<byte[]> {
         final ClientCall<byte[], byte[]> call;
         final List<byte[]> messages = new ArrayList<>();

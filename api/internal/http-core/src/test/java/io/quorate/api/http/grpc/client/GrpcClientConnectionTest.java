@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Our client against our server, without sockets or threads. Replay with -Dseed=N. */
+/**
+ * Tests the client against the server, without sockets or threads. Replay with {@code -Dseed=N}.
+ */
 final class GrpcClientConnectionTest {
     private static final MethodDescriptor<byte[], byte[]> ECHO =
             TestService.method("Echo", MethodDescriptor.MethodType.UNARY);
@@ -69,7 +71,10 @@ final class GrpcClientConnectionTest {
                 .build();
     }
 
-    /** Sends the request's metadata back with a status whose text needs encoding. */
+    /**
+     * Echoes the request metadata in the trailers, with a status description that needs
+     * percent-encoding.
+     */
     private static ServerCall.Listener<byte[]> fail(
             ServerCall<byte[], byte[]> call, Metadata headers) {
         Metadata trailers = new Metadata();
@@ -104,7 +109,8 @@ final class GrpcClientConnectionTest {
         var pair = pair(settings, client);
         for (int size : new int[] {0, 1, 65_535, 65_536, 300_000, 5 << 20}) {
             var call = pair.call(ECHO);
-            // More than a window would block: this thread also carries the bytes.
+            // A second message would block on flow control, and this thread also transfers the
+            // bytes.
             call.call.request(2);
             call.call.sendMessage(bytes(size));
             call.call.halfClose();
@@ -405,11 +411,11 @@ final class GrpcClientConnectionTest {
         var pair = pair(GrpcServerSettings.DEFAULTS, client);
         var call = pair.call(STREAM);
         pair.run();
-        // Answered: nothing happens.
+        // The PING is acknowledged, so the call stays open.
         pair.advanceTime(10, TimeUnit.SECONDS);
         pair.advanceTime(4, TimeUnit.SECONDS);
         assertNull(call.status);
-        // Not answered: nobody carries the bytes.
+        // No bytes are transferred, so the PING is not acknowledged.
         pair.scheduler.advanceTime(20, TimeUnit.SECONDS);
         pair.run();
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
@@ -492,7 +498,7 @@ final class GrpcClientConnectionTest {
             int size = random.nextInt(100_000);
             var call = pair.call(ECHO).unary(bytes(size));
             if (random.nextInt(10) == 0) {
-                call.call.cancel("changed its mind", null);
+                call.call.cancel("cancelled by the test", null);
             } else {
                 echoes.add(call);
                 sizes.add(size);

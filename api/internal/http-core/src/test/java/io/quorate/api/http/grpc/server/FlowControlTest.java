@@ -17,7 +17,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A client that obeys flow control never stalls, and no stream starves another. */
+/**
+ * Verifies that a client that obeys flow control never stalls, and that no stream starves another.
+ */
 final class FlowControlTest {
     private static final int WINDOW_BYTES = 65_535;
     private static final int FRAME_BYTES = 16_384;
@@ -51,7 +53,7 @@ final class FlowControlTest {
         client.headers(1, TestService.STREAM).send();
         service.call.request(1);
         byte[] message = RawHttp2Client.message(new byte[1]);
-        message[0] = 1; // Compressed, although the request names no encoding.
+        message[0] = 1; // Sets the compression flag, although the request declares no encoding.
         client.data(1, message, false).send();
         int frames = client.frames().size();
         assertTrue(frames > 0);
@@ -137,7 +139,7 @@ final class FlowControlTest {
         assertEquals(300, refused + client.connection.openCalls());
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]);
         client.headers(601, TestService.STREAM, "x", value).send();
-        assertEquals(List.of(), client.frames(), "a closed stream makes room");
+        assertEquals(List.of(), client.frames(), "closing a stream must free capacity");
     }
 
     @Test

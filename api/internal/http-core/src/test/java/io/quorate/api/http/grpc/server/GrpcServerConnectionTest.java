@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The connection core at the level of frames, without sockets, threads or real time. */
+/** Tests the server connection at the frame level, without sockets, threads or real time. */
 final class GrpcServerConnectionTest {
     private static final GrpcServerSettings SETTINGS =
             GrpcServerSettings.DEFAULTS.withMaxMessageBytes(1 << 20);
@@ -53,7 +53,7 @@ final class GrpcServerConnectionTest {
         return RawHttp2Client.field(last.payload(), "grpc-status");
     }
 
-    // ---- answers
+    // ---- Responses
 
     @Test
     void unaryResponseIsSentInOneWrite() {
@@ -194,7 +194,7 @@ final class GrpcServerConnectionTest {
         assertEquals(Http2ErrorCode.NO_ERROR, frames.get(3).errorCode());
     }
 
-    // ---- requests that no handler sees
+    // ---- Requests rejected before dispatch
 
     @Test
     void unknownMethodIsUnimplemented() {
@@ -257,7 +257,7 @@ final class GrpcServerConnectionTest {
         assertEquals("13", grpcStatus(client.frames()));
     }
 
-    // ---- windows
+    // ---- Flow control
 
     @Test
     void responseWaitsForFlowControlWindow() {
@@ -272,7 +272,8 @@ final class GrpcServerConnectionTest {
         assertEquals(10, client.singleFrame(frames, Http2Frames.DATA).payload().length);
         client.bytes(Http2Frames.windowUpdate(1, 4)).send();
         assertEquals(4, client.singleFrame(client.frames(), Http2Frames.DATA).payload().length);
-        // A shrinking initial window takes the stream's below zero; credit has to make up for it.
+        // Reducing the initial window makes the stream window negative, which the next update only
+        // offsets.
         client.bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 5)).send();
         client.bytes(Http2Frames.windowUpdate(1, 5)).send();
         assertTrue(client.frames().stream().noneMatch(f -> f.type() == Http2Frames.DATA));
@@ -322,7 +323,7 @@ final class GrpcServerConnectionTest {
                         .filter(f -> f.type() == Http2Frames.DATA)
                         .mapToInt(f -> f.payload().length)
                         .sum();
-        assertEquals(65_535, sent, "exactly the connection's window, over all streams");
+        assertEquals(65_535, sent, "all streams together must use exactly the connection window");
         client.bytes(Http2Frames.windowUpdate(0, 1 << 20)).send();
         var rest = client.frames();
         assertEquals(
@@ -374,7 +375,7 @@ final class GrpcServerConnectionTest {
         client.send();
         assertTrue(
                 client.frames().stream().noneMatch(f -> f.type() == Http2Frames.WINDOW_UPDATE),
-                "nothing was taken");
+                "no message has been consumed");
         assertEquals(16 * 16_379 + 16 * 5, client.connection.bufferedBytes());
         service.call.request(8);
         client.runTasks();
@@ -401,7 +402,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void largeMessagesAreReassembledInFifoOrder() {
-        // Room for one large message at a time: the second waits with no more than its window.
+        // The budget fits one large message at a time, so the second gets no more than its window.
         GrpcServerSettings small = SETTINGS.withBuffers(65_535, 4L << 20, 65_535, 1L << 20);
         RawHttp2Client client = connected(small);
         for (int stream : new int[] {1, 3}) {
@@ -427,7 +428,7 @@ final class GrpcServerConnectionTest {
                 client.frames().stream()
                         .filter(f -> f.type() == Http2Frames.WINDOW_UPDATE && f.stream() == 3)
                         .toList();
-        assertEquals(1, later.size(), "the reservation passed on to the other");
+        assertEquals(1, later.size(), "the reservation must pass to the second stream");
     }
 
     @Test
@@ -465,13 +466,13 @@ final class GrpcServerConnectionTest {
         assertFalse(service.call.isReady());
         service.events.clear();
         client.bytes(Http2Frames.windowUpdate(1, 5_000)).send();
-        assertEquals(List.of(), service.events, "still more than 32 KiB wait");
+        assertEquals(List.of(), service.events, "more than 32 KiB is still queued");
         client.bytes(Http2Frames.windowUpdate(1, 5_000)).send();
         assertEquals(List.of("ready"), service.events);
         assertTrue(service.call.isReady());
     }
 
-    // ---- cancel, deadline
+    // ---- Cancellation and deadlines
 
     @Test
     void resetCancelsTheCall() {
@@ -512,7 +513,7 @@ final class GrpcServerConnectionTest {
         assertEquals("400", RawHttp2Client.field(response.payload(), ":status"));
     }
 
-    // ---- pings, settings, goaway
+    // ---- PING, SETTINGS and GOAWAY
 
     @Test
     void pingIsAcknowledgedAndUnknownSettingsAreIgnored() {
@@ -568,7 +569,7 @@ final class GrpcServerConnectionTest {
         RawHttp2Client compliantClient = connected();
         for (int i = 0; i < 5; i++) {
             assertTrue(compliantClient.bytes(Http2Frames.ping(false, i)).send());
-            // Sent and received within: our own PINGs are answered meanwhile.
+            // Also acknowledges the keepalive PING that the server sends in this period.
             compliantClient.advanceTime(2, TimeUnit.HOURS);
             compliantClient.bytes(Http2Frames.ping(true, 1)).send();
         }
@@ -610,7 +611,7 @@ final class GrpcServerConnectionTest {
         var frames = client.frames();
         assertEquals(Integer.MAX_VALUE, client.singleFrame(frames, Http2Frames.GOAWAY).intAt(0));
         var ping = client.singleFrame(frames, Http2Frames.PING);
-        // Sent before the client could know: it must still be served.
+        // Stream 3 was in flight before the client saw the GOAWAY, so it must be accepted.
         client.headers(3, TestService.STREAM)
                 .frame(Http2Frames.PING, Http2Frames.FLAG_ACK, 0, ping.payload())
                 .send();
@@ -619,7 +620,10 @@ final class GrpcServerConnectionTest {
         assertEquals(Http2ErrorCode.NO_ERROR, last.errorCode());
         assertEquals(2, client.connection.openCalls());
         client.headers(5, TestService.STREAM).send();
-        assertEquals(2, client.connection.openCalls(), "nothing new after the final GOAWAY");
+        assertEquals(
+                2,
+                client.connection.openCalls(),
+                "no stream may be accepted after the final GOAWAY");
         service.call.close(Status.OK, new Metadata());
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]).send();
         client.runTasks();
@@ -640,7 +644,7 @@ final class GrpcServerConnectionTest {
         assertTrue(client.sink.closed);
     }
 
-    // ---- floods
+    // ---- Floods and protocol errors
 
     @Test
     void continuationFloodClosesConnection() {
@@ -671,7 +675,7 @@ final class GrpcServerConnectionTest {
                 new HeaderBlockBuilder().add(RawHttp2Client.requestBlock(TestService.ECHO)).build();
         ByteArrayOutputStream bomb = new ByteArrayOutputStream();
         bomb.writeBytes(requestHeaders);
-        // A literal of 3 kB into the table, then 12 000 references of a byte each.
+        // Adds a 3 kB entry to the table, then refers to it 12,000 times with one byte each.
         bomb.write(0x40);
         bomb.write(1);
         bomb.write('b');

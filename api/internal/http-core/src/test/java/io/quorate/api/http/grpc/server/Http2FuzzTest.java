@@ -75,7 +75,10 @@ class Http2FuzzTest {
                 }
             };
 
-    /** The frames after the preface. Nothing may stay allocated once the client has gone. */
+    /**
+     * The input is the frames after the preface. No resources may remain allocated after the client
+     * disconnects.
+     */
     @FuzzTarget
     void server(byte[] input) {
         RawHttp2Client client =
@@ -155,7 +158,10 @@ class Http2FuzzTest {
                         Http2Frames.goAway(0, Http2ErrorCode.NO_ERROR, "bye")));
     }
 
-    /** What a server sends to a client with a unary and a streaming call. Both must end. */
+    /**
+     * The input is what a server sends to a client with one unary and one streaming call. Both
+     * calls must end.
+     */
     @FuzzTarget
     void client(byte[] input) {
         ManualScheduler scheduler = new ManualScheduler();
@@ -227,7 +233,10 @@ class Http2FuzzTest {
                         Http2Frames.goAway(1, Http2ErrorCode.NO_ERROR, "bye")));
     }
 
-    /** One block, decoded twice so that it meets its own table entries. Fields must round-trip. */
+    /**
+     * The input is one header block, decoded twice so that it can refer to its own table entries.
+     * The fields must round-trip.
+     */
     @FuzzTarget(rejects = Http2ConnectionException.class)
     void hpack(byte[] input) throws Http2ConnectionException {
         HpackDecoder decoder = new HpackDecoder(4096, 8192);
@@ -272,7 +281,10 @@ class Http2FuzzTest {
         return fields;
     }
 
-    /** Length-prefixed messages. The result must not depend on how DATA frames split them. */
+    /**
+     * The input is a sequence of length-prefixed messages. The result must not depend on how DATA
+     * frames split it.
+     */
     @FuzzTarget
     void messages(byte[] input) throws Http2ConnectionException {
         assertEquals(deframe(input, 100), deframe(input, 1 + input.length % 7));
@@ -283,7 +295,10 @@ class Http2FuzzTest {
         return List.of(join(RawHttp2Client.message(new byte[0]), compressed()), join(large, large));
     }
 
-    /** A sender that obeys the window, which is small so that short messages count as large. */
+    /**
+     * Simulates a sender that obeys flow control. The window is small, so that short messages count
+     * as large.
+     */
     private static List<String> deframe(byte[] input, int frameBytes)
             throws Http2ConnectionException {
         AtomicLong bufferedBytes = new AtomicLong();

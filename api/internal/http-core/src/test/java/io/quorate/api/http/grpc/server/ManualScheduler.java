@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A clock and a timer that move only when a test says so; tasks run in the test's thread. */
+/** A clock and scheduler that advance only when the test says so. Tasks run on the test thread. */
 public final class ManualScheduler extends ScheduledThreadPoolExecutor {
     private record Task(long dueNanos, Runnable work, ScheduledFuture<?> future) {}
 
@@ -31,7 +31,7 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
         };
     }
 
-    /** Lets time pass and runs what has become due, in order. */
+    /** Advances the clock and runs the tasks that become due, in order. */
     public void advanceTime(long amount, TimeUnit unit) {
         long target;
         synchronized (this) {
@@ -61,7 +61,7 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
 
     @Override
     public synchronized ScheduledFuture<?> schedule(Runnable work, long delay, TimeUnit unit) {
-        // A real future of a pool without threads: it can be cancelled and never runs by itself.
+        // A real future that is never due, so that callers can cancel it.
         ScheduledFuture<?> future = super.schedule(work, 1_000_000, TimeUnit.DAYS);
         tasks.add(new Task(now + unit.toNanos(delay), work, future));
         return future;

@@ -22,12 +22,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Plain HTTP beside gRPC on one connection, at the level of frames. */
+/** Tests plain HTTP and gRPC on one connection, at the frame level. */
 final class PlainHttpStreamTest {
     private static final int WINDOW_BYTES = GrpcServerSettings.DEFAULTS.streamWindowBytes();
     private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of("Kind", "plain"));
 
-    /** Serves {@code /page}, and notes what it is told. */
+    /** Handles {@code /page} and records the callbacks. */
     private static final class RecordingHandler implements HttpHandler {
         final List<String> events = new ArrayList<>();
         HttpResponseWriter response;
@@ -59,7 +59,7 @@ final class PlainHttpStreamTest {
 
                 @Override
                 public void onCancel() {
-                    events.add("gone");
+                    events.add("cancel");
                 }
             };
         }
@@ -125,7 +125,7 @@ final class PlainHttpStreamTest {
         client.data(1, ascii("more"), false).send();
         handler.response.write(ascii("2"));
         assertEquals(List.of("POST a:1 ", "body 3", "body 4"), handler.events);
-        // The answer ends first: the client is asked to stop.
+        // The response ends before the request, so the server asks the client to stop sending.
         handler.response.end();
         var last = client.frames();
         assertEquals(
@@ -160,7 +160,7 @@ final class PlainHttpStreamTest {
         request(1, "GET", "/page", true).send();
         handler.response.begin(OK);
         assertTrue(handler.response.isReady());
-        // More than the client's window, and more than may wait.
+        // Exceeds the client's window by the readiness threshold.
         handler.response.write(
                 new byte[Http2Frames.DEFAULT_WINDOW_BYTES + Http2Writer.READY_THRESHOLD_BYTES]);
         assertFalse(handler.response.isReady());
@@ -178,8 +178,9 @@ final class PlainHttpStreamTest {
         request(3, "GET", "/page", true).send();
         client.connection.disconnected();
         client.runTasks();
-        assertEquals(List.of("GET a:1 ", "end", "gone", "GET a:1 ", "end", "gone"), handler.events);
-        handler.response.send(OK, ascii("for nobody"));
+        assertEquals(
+                List.of("GET a:1 ", "end", "cancel", "GET a:1 ", "end", "cancel"), handler.events);
+        handler.response.send(OK, ascii("discarded"));
     }
 
     @Test
@@ -198,7 +199,7 @@ final class PlainHttpStreamTest {
         assertEquals("415", RawHttp2Client.field(headers.payload(), ":status"));
     }
 
-    /** Browsers do it before they use a connection again; gRPC's rules are not theirs. */
+    /** Browsers ping before they reuse a connection, and do not follow gRPC's keepalive policy. */
     @Test
     void pingPolicyDoesNotApplyToPlainHttpClient() {
         request(1, "GET", "/page", true).send();

@@ -18,12 +18,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The client's end of a connection under test: builds frames by hand, takes apart what the server
- * wrote. There is no socket; the server's tasks run when {@link #runTasks} is called, in the test's
+ * A frame-level client for testing a server connection. It builds frames by hand and parses the
+ * server's output. There is no socket: {@link #runTasks} runs the server's tasks on the test
  * thread.
  */
 final class RawHttp2Client {
-    /** A frame the server wrote. */
+    /** A frame sent by the server. */
     record Frame(int type, int flags, int stream, byte[] payload) {
         boolean ack() {
             return (flags & Http2Frames.FLAG_ACK) != 0;
@@ -96,7 +96,7 @@ final class RawHttp2Client {
         return client;
     }
 
-    /** Memory instead of a socket; can be told to block like a socket nobody reads. */
+    /** Collects the server's output in memory. */
     static final class Sink implements ByteSink {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int writes;
@@ -118,7 +118,7 @@ final class RawHttp2Client {
         }
     }
 
-    // ---- to the server
+    // ---- Sending
 
     RawHttp2Client bytes(byte[] data) {
         batch.writeBytes(data);
@@ -165,7 +165,10 @@ final class RawHttp2Client {
         return frame(Http2Frames.DATA, end ? Http2Frames.FLAG_END_STREAM : 0, stream, payload);
     }
 
-    /** Hands over what was built, in one piece. */
+    /**
+     * Delivers the buffered frames in a single read, and returns whether the connection is still
+     * open.
+     */
     boolean send() {
         byte[] all = batch.toByteArray();
         batch.reset();
@@ -175,7 +178,7 @@ final class RawHttp2Client {
         return open;
     }
 
-    /** Hands over what was built, byte by byte. */
+    /** Delivers the buffered frames one byte at a time. */
     void sendByteByByte() {
         byte[] all = batch.toByteArray();
         batch.reset();
@@ -186,7 +189,7 @@ final class RawHttp2Client {
         runTasks();
     }
 
-    /** Runs what the server handed to its executor, until nothing is left. */
+    /** Runs the server's executor tasks until none remain. */
     void runTasks() {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
@@ -198,9 +201,9 @@ final class RawHttp2Client {
         runTasks();
     }
 
-    // ---- from the server
+    // ---- Receiving
 
-    /** The frames written since the last call. */
+    /** Returns the frames that the server has sent since the previous call. */
     List<Frame> frames() {
         byte[] all = sink.toByteArray();
         received.clear();
@@ -221,7 +224,7 @@ final class RawHttp2Client {
         return found.getFirst();
     }
 
-    /** The fields of a block the server wrote: it never uses the dynamic table. */
+    /** Returns a field of a header block from the server, which never uses the dynamic table. */
     static String field(byte[] block, String name) {
         int position = 0;
         while (position < block.length) {

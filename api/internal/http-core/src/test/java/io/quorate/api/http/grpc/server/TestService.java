@@ -14,15 +14,18 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two methods without a stub: a unary echo, and a stream the test drives by hand. */
+/**
+ * A service without generated stubs: a unary echo method, and a streaming method that the test
+ * controls directly.
+ */
 public final class TestService {
     static final String ECHO = "/t.T/Echo";
     static final String STREAM = "/t.T/Stream";
 
-    /** What listeners were told, in order. */
+    /** The listener callbacks, in order. */
     public final List<String> events = new ArrayList<>();
 
-    /** The last stream call that was started. */
+    /** The most recently started streaming call. */
     public ServerCall<byte[], byte[]> call;
 
     public ServerServiceDefinition definition() {

@@ -18,7 +18,10 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
-/** One connection of a {@link ProtocolSelector}; the thread of its socket does it all. */
+/**
+ * A connection accepted by a {@link ProtocolSelector}. The connection's own thread sets up TLS,
+ * detects the protocol, and then serves it.
+ */
 final class AcceptedConnection implements ServerConnection, InterruptableTask<Void> {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
@@ -62,8 +65,8 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
                                     client.getAddress().getHostAddress(), client.getPort())
                             : tls.createSSLEngine(selector.address(), -1);
         } catch (UncheckedIOException e) {
-            // Which has been logged.
-            throw new CloseConnectionException("no certificate to show", e);
+            // The cause has already been logged.
+            throw new CloseConnectionException("no usable server certificate", e);
         }
         HelidonSocket tlsSocket =
                 TlsNioSocket.server(
@@ -80,7 +83,7 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
         try {
             socket.close();
         } catch (UncheckedIOException e) {
-            LOG.log(TRACE, "the client was faster", e);
+            LOG.log(TRACE, "connection already closed by the client", e);
         }
     }
 

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Lets clients connect to a listener before it can serve them: what they send stays in the socket
- * until then. A member that waits for its cluster has its ports open by it, as etcd has.
+ * Accepts connections before the server is ready, leaving their data in the socket until it is.
+ * Like etcd, a member thereby has its ports open while it waits for its cluster.
  */
 public final class GatedConnectionSelector implements ServerConnectionSelector {
     private final ServerConnectionSelector delegate;
@@ -28,10 +28,9 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
     }
 
     /**
-     * Puts the wait in front of all that was added to a listener so far.
+     * Wraps all selectors that have been added to the listener so far.
      *
-     * @param ready completes when the listener can serve; exceptionally when it never will, which
-     *     closes the connections that wait
+     * @param ready completes when the server is ready. If it fails, waiting connections are closed
      */
     public static void install(WebServerConfig.Builder listener, CompletableFuture<?> ready) {
         List<ServerConnectionSelector> selectors = List.copyOf(listener.connectionSelectors());
@@ -65,7 +64,7 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
         private final ConnectionContext context;
         private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-        /** Null until the listener serves. */
+        /** Null until the server is ready. */
         private volatile ServerConnection connection;
 
         GatedConnection(ConnectionContext context) {
@@ -77,11 +76,11 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
             try {
                 CompletableFuture.anyOf(ready, closed).join();
             } catch (CompletionException e) {
-                throw new CloseConnectionException("nothing will be served here", e);
+                throw new CloseConnectionException("the server failed to start", e);
             }
             ServerConnection current = delegate.connection(context);
             connection = current;
-            // Either close() has seen the connection, or this sees that it is closed.
+            // Either close() observes the connection, or this thread observes the close.
             if (closed.isDone()) throw new CloseConnectionException("closed before it was served");
             current.handle(limit);
         }

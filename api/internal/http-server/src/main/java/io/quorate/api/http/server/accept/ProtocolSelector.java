@@ -18,20 +18,20 @@ import java.util.TreeSet;
 import javax.net.ssl.SSLContext;
 
 /**
- * The only selector that Helidon sees on a listener. It terminates TLS, if the listener has it, and
- * chooses the protocol by the first bytes. Thread-safe.
+ * The only connection selector that is registered with Helidon on a listener. It terminates TLS, if
+ * configured, and detects the protocol from the first bytes. Thread-safe.
  *
- * <p>Helidon 4.5.0 can do both, but each of these would stall a connection:
+ * <p>Helidon 4.5.0 can do both, but each of the following would stall a connection:
  *
  * <ul>
- *   <li>With a single protocol it does not read first. A write that starts the TLS handshake is
+ *   <li>With a single protocol, it does not read first. A write that starts the TLS handshake is
  *       discarded, so an HTTP/2 client misses the server's SETTINGS and WINDOW_UPDATE.
  *   <li>It does a reverse DNS lookup of the client before each TLS handshake.
  *   <li>It inspects only one more byte after each read, and so can wait for the rest of an HTTP/2
  *       preface that has already arrived.
  * </ul>
  *
- * It also has no TLS on Unix domain sockets ({@code unixs://}).
+ * Helidon also lacks TLS on Unix domain sockets ({@code unixs://}).
  */
 public final class ProtocolSelector implements ServerConnectionSelector {
     private final Optional<SSLContext> tls;
@@ -40,9 +40,11 @@ public final class ProtocolSelector implements ServerConnectionSelector {
     private final Set<String> protocols = new TreeSet<>();
 
     /**
-     * @param tls makes an engine for each connection; empty for plaintext
-     * @param address of the listener; logged for clients that have no IP address
-     * @param selectors the protocols, in order of preference
+     * Creates a selector.
+     *
+     * @param tls creates an engine for each connection; empty for plaintext
+     * @param address the listener's address, which is logged for clients that have no IP address
+     * @param selectors the protocol selectors, in order of preference
      */
     public ProtocolSelector(
             Optional<SSLContext> tls, String address, List<ServerConnectionSelector> selectors) {
@@ -63,7 +65,7 @@ public final class ProtocolSelector implements ServerConnectionSelector {
                 .protocolsDiscoverServices(false);
     }
 
-    /** What a client may be offered by ALPN. */
+    /** Returns the protocols that ALPN may negotiate. */
     Set<String> protocols() {
         return protocols;
     }
@@ -77,10 +79,10 @@ public final class ProtocolSelector implements ServerConnectionSelector {
     }
 
     /**
-     * Finds what serves a connection, by its first bytes, which stay in the reader. Always reads,
-     * which completes the TLS handshake before anything is written.
+     * Selects the protocol from the first bytes of a connection, without consuming them. Always
+     * reads, which completes the TLS handshake before anything is written.
      *
-     * @throws CloseConnectionException when nothing does, or the client goes before that is known
+     * @throws CloseConnectionException if no protocol matches, or the client disconnects first
      */
     public ServerConnectionSelector choose(DataReader reader) {
         List<ServerConnectionSelector> candidates = new ArrayList<>(selectors);
@@ -98,11 +100,13 @@ public final class ProtocolSelector implements ServerConnectionSelector {
                     if (support == Support.SUPPORTED) return candidate;
                     if (support == Support.UNSUPPORTED || needed > 0) iterator.remove();
                 }
-                if (candidates.isEmpty()) throw new CloseConnectionException("nobody serves that");
+                if (candidates.isEmpty()) {
+                    throw new CloseConnectionException("unsupported protocol");
+                }
                 reader.pullData();
             }
         } catch (DataReader.InsufficientDataAvailableException e) {
-            throw new CloseConnectionException("the client has gone", e);
+            throw new CloseConnectionException("the client disconnected", e);
         }
     }
 
@@ -111,7 +115,7 @@ public final class ProtocolSelector implements ServerConnectionSelector {
         return new AcceptedConnection(this, plainContext);
     }
 
-    // It is the only one of its listener, and asked for nothing but connections.
+    // As the only selector of its listener, this one accepts every connection.
 
     @Override
     public int bytesToIdentifyConnection() {

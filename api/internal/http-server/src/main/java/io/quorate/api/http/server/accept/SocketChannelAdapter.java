@@ -15,12 +15,13 @@ import java.nio.channels.spi.SelectorProvider;
 import java.util.Set;
 
 /**
- * A connected socket of the web server as the channel that Helidon's TLS wants to be put on: reads,
- * writes and closes, nothing else. Blocks; one thread may read while another writes.
+ * Adapts a connected Helidon socket to the {@link SocketChannel} that Helidon's TLS implementation
+ * requires. Only blocking read, write and close are supported. One thread may read while another
+ * writes.
  */
 final class SocketChannelAdapter extends SocketChannel {
     private final HelidonSocket socket;
-    // Of the reading thread: what was read and not taken yet.
+    // Bytes read from the socket but not consumed yet. Confined to the reading thread.
     private ByteBuffer unread = ByteBuffer.allocate(0);
 
     SocketChannelAdapter(HelidonSocket socket) {
@@ -88,13 +89,13 @@ final class SocketChannelAdapter extends SocketChannel {
         }
     }
 
-    /** The close that follows does that. */
+    /** Does nothing, because a close always follows. */
     @Override
     public SocketChannel shutdownInput() {
         return this;
     }
 
-    /** The close that follows does that. */
+    /** Does nothing, because a close always follows. */
     @Override
     public SocketChannel shutdownOutput() {
         return this;
@@ -105,7 +106,7 @@ final class SocketChannelAdapter extends SocketChannel {
         return false;
     }
 
-    // ---- what nobody asks of it
+    // ---- Unsupported operations
 
     @Override
     public long read(ByteBuffer[] target, int offset, int length) {

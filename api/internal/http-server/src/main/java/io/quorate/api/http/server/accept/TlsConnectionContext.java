@@ -9,7 +9,10 @@ import io.helidon.webserver.ConnectionContext;
 import io.quorate.api.http.server.helidon.ForwardingConnectionContext;
 import io.quorate.api.http.server.helidon.SocketReaders;
 
-/** The context of a connection inside its TLS: another socket, all else the same. */
+/**
+ * The context of a connection after TLS termination. It replaces the socket and forwards everything
+ * else.
+ */
 final class TlsConnectionContext extends ForwardingConnectionContext {
     private final HelidonSocket tlsSocket;
     private final DataReader reader;
@@ -37,7 +40,7 @@ final class TlsConnectionContext extends ForwardingConnectionContext {
         return writer;
     }
 
-    /** With the certificates that the client has shown. */
+    /** Returns the client, including the certificates that it presented. */
     @Override
     public PeerInfo remotePeer() {
         return tlsSocket.remotePeer();

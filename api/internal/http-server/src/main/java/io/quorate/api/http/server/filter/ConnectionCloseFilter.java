@@ -8,16 +8,16 @@ import io.helidon.webserver.http.RoutingRequest;
 import io.helidon.webserver.http.RoutingResponse;
 
 /**
- * Closes the connection after the answer to a request that says so (RFC 9112 §9.6), as etcd does:
- * Helidon leaves that to the client, and a client that reads to the end of the connection waits for
- * ever.
+ * Closes the connection after responding to a request with {@code Connection: close} (RFC 9112
+ * §9.6), as etcd does. Helidon leaves this to the client, so a client that reads until end of
+ * stream would hang.
  */
 public final class ConnectionCloseFilter implements Filter {
     @Override
     public void filter(FilterChain chain, RoutingRequest request, RoutingResponse response) {
         chain.proceed();
         if (request.headers().containsToken(HeaderValues.CONNECTION_CLOSE)) {
-            throw new CloseConnectionException("asked for by the client");
+            throw new CloseConnectionException("the client sent Connection: close");
         }
     }
 }

@@ -16,9 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tells browsers that they may call (HT-19). With {@code *} every answer says so, asked or not;
- * with a list only those to an origin on it. OPTIONS is answered here, whatever the path. Other
- * methods than GET and HEAD must pass the {@link OriginPolicy}.
+ * Adds CORS headers to responses. With {@code *}, every response has them, even if the request has
+ * no {@code Origin}; with a list of origins, only responses to those origins do. OPTIONS requests
+ * are answered directly, for any path. Methods other than GET and HEAD must also pass the {@link
+ * OriginPolicy}.
  */
 public final class CorsFilter implements Filter {
     private static final Header ALLOW_METHODS =
@@ -35,8 +36,9 @@ public final class CorsFilter implements Filter {
     private final OriginPolicy policy;
 
     /**
-     * Takes the same arguments as {@link OriginPolicy}. With no origins, responses have etcd's
-     * default headers, which let any page read the endpoints that the policy does not guard.
+     * Creates a filter from the same arguments as {@link OriginPolicy}. With no origins, responses
+     * have etcd's default headers, which let any web page read the endpoints that the policy does
+     * not guard.
      */
     public CorsFilter(Set<String> origins, Set<String> hostNames) {
         this(origins.isEmpty() || origins.contains(WILDCARD), new OriginPolicy(origins, hostNames));
@@ -77,7 +79,10 @@ public final class CorsFilter implements Filter {
         }
     }
 
-    /** What an answer to the origin says, outside of Helidon's routing; empty for nothing. */
+    /**
+     * Returns the CORS headers for a response that bypasses Helidon's routing, or empty if there
+     * are none.
+     */
     Optional<HeaderFields> headersFor(String origin) {
         String allowed = allowedOrigin(origin);
         if (allowed.isEmpty()) {

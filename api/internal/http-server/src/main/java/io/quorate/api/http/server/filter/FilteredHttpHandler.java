@@ -11,8 +11,8 @@ import io.quorate.api.http.ResponseHead;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Calls behind {@link HostAllowlistFilter}, {@link CorsFilter} and, for every method, the {@link
- * OriginPolicy}.
+ * Applies the {@link HostAllowlistFilter}, the {@link CorsFilter} and, for every HTTP method, the
+ * {@link OriginPolicy} before it delegates to a handler.
  */
 public final class FilteredHttpHandler implements HttpHandler {
     private static final HeaderFields TEXT =

@@ -12,8 +12,8 @@ import java.lang.System.Logger.Level;
 import java.util.Set;
 
 /**
- * Refuses plain HTTP requests that name another host than those that this member is known by
- * (HT-20): a web page whose name was made to point at the member cannot call it from a browser.
+ * Rejects plaintext HTTP requests whose {@code Host} header is not in the allowlist. This prevents
+ * DNS rebinding attacks, in which a web page makes its own host name resolve to the member.
  */
 public final class HostAllowlistFilter implements Filter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
@@ -22,7 +22,10 @@ public final class HostAllowlistFilter implements Filter {
     private final Set<String> hosts;
 
     /**
-     * @param hosts names without ports; empty, or with {@code *}, for all
+     * Creates a filter.
+     *
+     * @param hosts the allowed host names, without ports; all hosts are allowed if the set is empty
+     *     or contains {@code *}
      */
     public HostAllowlistFilter(Set<String> hosts) {
         this.hosts = Set.copyOf(hosts);
@@ -39,22 +42,23 @@ public final class HostAllowlistFilter implements Filter {
     }
 
     /**
-     * @param hostHeader the Host header, empty for none
+     * Returns whether a host is allowed.
+     *
+     * @param hostHeader the {@code Host} header; empty if it is absent
      */
     boolean allows(String hostHeader) {
         return hosts.isEmpty() || hosts.contains("*") || hosts.contains(hostName(hostHeader));
     }
 
-    /** Logs that a host is not known, and says it to the client. */
+    /** Logs the rejection of a host, and returns the error message for the client. */
     static String logRejection(String hostHeader) {
         String host = hostName(hostHeader);
         LOG.log(
                 Level.WARNING,
                 "rejecting HTTP request to prevent DNS rebinding attacks",
                 LogFields.of("host", host));
-        return "this member does not know the host \"%s\" of the request's Host header; name it in"
-                        .formatted(host)
-                + " --host-whitelist if it is one of the member's names";
+        return "the Host header \"%s\" is not allowed; add it to".formatted(host)
+                + " --host-whitelist if it is a name of this member";
     }
 
     private static String hostName(String hostHeader) {

@@ -13,15 +13,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Protects against cross-site request forgery. CORS alone does not: a browser sends form posts and
- * WebSocket handshakes without a preflight request. Immutable.
+ * Protects against cross-site request forgery. CORS alone does not, because a browser sends form
+ * posts and WebSocket handshakes without a preflight request. Immutable.
  *
  * <p>A request with an {@code Origin} header (RFC 6454) is allowed only if that origin is listed
- * ({@code *} lists all), or is the server's own. After DNS rebinding a foreign page has the
- * server's origin too, so without TLS the own origin counts only if its host is an IP address,
- * {@code localhost} or a configured name.
+ * ({@code *} matches all) or is the server's own. After DNS rebinding, an attacker's page also has
+ * the server's origin. Without TLS, the server's own origin is therefore trusted only if its host
+ * is an IP address, {@code localhost} or a configured name.
  *
- * <p>As an interceptor it applies the list to gRPC, which a browser can send over HTTP/2 with TLS.
+ * <p>As an interceptor, this class applies the list to gRPC, which a browser can send over HTTP/2
+ * with TLS.
  */
 public final class OriginPolicy implements ServerInterceptor {
     private static final Metadata.Key<String> ORIGIN =
@@ -39,6 +40,8 @@ public final class OriginPolicy implements ServerInterceptor {
     private final Set<String> hostNames;
 
     /**
+     * Creates a policy.
+     *
      * @param corsOrigins the values of {@code --cors}; empty if the flag is not set
      * @param hostNames the configured names of this server, without ports
      */
@@ -55,7 +58,7 @@ public final class OriginPolicy implements ServerInterceptor {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Flags must name a port, while browsers omit the default one. */
+    /** Removes a default port, which flags must specify but browsers omit. */
     private static String canonical(String origin) {
         String lower = origin.toLowerCase(Locale.ROOT);
         return DEFAULT_PORT.matcher(lower).matches()
@@ -82,6 +85,8 @@ public final class OriginPolicy implements ServerInterceptor {
     }
 
     /**
+     * Returns whether the request's origin is allowed.
+     *
      * @param headers returns the value for a lower-case header name, or an empty string
      */
     boolean allows(UnaryOperator<String> headers, boolean tls) {

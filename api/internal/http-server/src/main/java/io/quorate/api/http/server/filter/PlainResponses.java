@@ -12,7 +12,7 @@ import io.helidon.webserver.http.ServerResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.function.UnaryOperator;
 
-/** Short answers with the headers that Go's HTTP server gives them, which probes compare with. */
+/** Sends short responses with the same headers as Go's HTTP server, which probes may compare. */
 public final class PlainResponses {
     public static final Header TEXT_PLAIN =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
@@ -24,12 +24,12 @@ public final class PlainResponses {
 
     private PlainResponses() {}
 
-    /** Answers for all paths that are not served (HT-17). */
+    /** Responds with 404, for any path without a handler. */
     public static void notFound(ServerRequest request, ServerResponse response) {
         sendError(request, response, Status.NOT_FOUND_404, "404 page not found");
     }
 
-    /** A page that can be got and nothing else, not even by HEAD (HT-01, HT-07). */
+    /** Wraps a handler so that all methods except GET, including HEAD, get status 405. */
     public static Handler getOnly(Handler handler) {
         return (request, response) -> {
             if (request.prologue().method().equals(Method.GET)) {
@@ -46,20 +46,21 @@ public final class PlainResponses {
         return name -> request.headers().first(HeaderNames.create(name)).orElse("");
     }
 
-    /** A line of text that says what is wrong. */
+    /** Sends an error status with a one-line message. */
     public static void sendError(
             ServerRequest request, ServerResponse response, Status status, String text) {
         response.status(status);
         sendText(request, response, text + "\n");
     }
 
-    /** Plain text that browsers are not to take for anything else. */
+    /** Sends a plain-text body, with content sniffing disabled. */
     public static void sendText(ServerRequest request, ServerResponse response, String text) {
         response.header(TEXT_PLAIN);
         response.header(NO_SNIFF);
         send(request, response, text);
     }
 
+    /** Sends a UTF-8 body, or only its length for a HEAD request. */
     public static void send(ServerRequest request, ServerResponse response, String text) {
         byte[] body = text.getBytes(StandardCharsets.UTF_8);
         if (request.prologue().method().equals(Method.HEAD)) {

@@ -12,7 +12,9 @@ import io.helidon.webserver.Router;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 
-/** The context of a connection that is served as another one, but for what a subclass says. */
+/**
+ * A connection context that forwards all methods to a delegate. Subclasses override some of them.
+ */
 public abstract class ForwardingConnectionContext implements ConnectionContext {
     private final ConnectionContext delegate;
 

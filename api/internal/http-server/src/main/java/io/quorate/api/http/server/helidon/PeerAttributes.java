@@ -9,7 +9,10 @@ import io.quorate.api.http.ConnectionAttributes;
 import java.security.cert.Certificate;
 import java.util.List;
 
-/** The other end of a connection, as services see it. */
+/**
+ * Builds the gRPC transport attributes of a connection: addresses, TLS status and client
+ * certificates.
+ */
 public final class PeerAttributes {
     private PeerAttributes() {}
 

@@ -10,11 +10,11 @@ import io.helidon.webserver.spi.ServerConnectionSelector;
 
 /**
  * A connection on which Helidon serves exactly one request. Our parsers decide where a request
- * ends: should Helidon find the start of another one, it is stopped before routing it. Used by one
- * thread.
+ * ends; if Helidon finds the start of another one, it is stopped before routing it. Not
+ * thread-safe.
  */
 public abstract class SingleRequestContext extends ForwardingConnectionContext {
-    /** Helidon's HTTP/1.1, for contexts of this class only. */
+    /** Helidon's HTTP/1.1 implementation. Use it only with contexts of this class. */
     public static final ServerConnectionSelector HTTP1 =
             Http1ConnectionSelector.builder()
                     .config(

@@ -6,11 +6,14 @@ import io.helidon.common.socket.HelidonSocket;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 
-/** What a client of a connection sends, as far as it was not taken yet. For the reader's thread. */
+/**
+ * Buffers the bytes that have been read from a connection but not consumed yet. Confined to the
+ * reader thread.
+ */
 public final class SocketInputBuffer {
     private final HelidonSocket socket;
 
-    /** What Helidon has read to find out what the connection speaks. */
+    /** Holds the bytes that were read during protocol detection. */
     private final DataReader prefetched;
 
     private byte[] bytes = {};
@@ -22,7 +25,10 @@ public final class SocketInputBuffer {
         this.prefetched = prefetched;
     }
 
-    /** Holds what can be taken, from {@link #from()} to {@link #to()}, until the next read. */
+    /**
+     * Returns the buffer. Unconsumed bytes lie between {@link #from()} and {@link #to()}, until the
+     * next {@link #fill}.
+     */
     public byte[] bytes() {
         return bytes;
     }
@@ -44,9 +50,9 @@ public final class SocketInputBuffer {
     }
 
     /**
-     * Waits for more bytes behind those that are there.
+     * Blocks until more bytes arrive, and appends them.
      *
-     * @return false when none will come: the client has gone, or the connection was closed
+     * @return false at end of stream, because the client disconnected or the connection was closed
      */
     public boolean fill() {
         byte[] chunk = readChunk();
@@ -75,7 +81,7 @@ public final class SocketInputBuffer {
         try {
             return socket.get();
         } catch (UncheckedIOException e) {
-            // A client that resets its connection, or our own close: both are the end, no error.
+            // A reset by the client and a local close both count as end of stream.
             return null;
         }
     }

@@ -6,7 +6,7 @@ import io.helidon.webserver.CloseConnectionException;
 
 import java.io.UncheckedIOException;
 
-/** How Helidon's connections read a socket that they have not got from Helidon itself. */
+/** Creates Helidon readers for sockets that Helidon did not create itself. */
 public final class SocketReaders {
     private SocketReaders() {}
 
@@ -15,8 +15,8 @@ public final class SocketReaders {
     }
 
     /**
-     * The next bytes, or null at the end. A lost connection, or a handshake that fails, is no news
-     * to Helidon in these words.
+     * Returns the next bytes, or null at end of stream. A lost connection or a failed handshake is
+     * reported as {@link CloseConnectionException}, which Helidon treats as routine.
      */
     static byte[] readChunk(HelidonSocket socket) {
         try {

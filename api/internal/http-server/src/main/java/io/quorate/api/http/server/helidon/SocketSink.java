@@ -4,13 +4,18 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.HelidonSocket;
 import io.quorate.api.http.http2.ByteSink;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Helidon's socket as a sink, and the way to end the reader's wait on it. */
+/**
+ * A {@link ByteSink} that writes to a Helidon socket, and that unblocks the reader thread when
+ * closed. Thread-safe.
+ */
 public final class SocketSink implements ByteSink {
     private final HelidonSocket socket;
-    private Thread readerThread;
+    private @Nullable Thread readerThread;
     private boolean writing;
     private boolean closed;
 
@@ -24,7 +29,7 @@ public final class SocketSink implements ByteSink {
 
     public synchronized void readingEnded() {
         readerThread = null;
-        // A late interrupt belongs to the socket, not to what this thread does next.
+        // Clears an interrupt from close(), so that it does not affect the thread's next work.
         Thread.interrupted();
     }
 
@@ -48,8 +53,8 @@ public final class SocketSink implements ByteSink {
     }
 
     /**
-     * Closes the socket. While a write is stuck in it a TLS socket cannot be closed, it waits for
-     * that write; then the reader is interrupted in its read, which closes the channel below.
+     * Closes the socket. Closing a TLS socket waits for any blocked write, so in that case the
+     * reader thread is interrupted instead, which closes the underlying channel.
      */
     @Override
     public void close() {
@@ -69,7 +74,7 @@ public final class SocketSink implements ByteSink {
             socket.close();
         } catch (UncheckedIOException e) {
             System.getLogger("io.quorate.api.http.server")
-                    .log(System.Logger.Level.TRACE, "the client was faster", e);
+                    .log(System.Logger.Level.TRACE, "connection already closed by the client", e);
         }
     }
 }

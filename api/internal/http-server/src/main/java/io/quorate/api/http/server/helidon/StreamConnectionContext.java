@@ -11,7 +11,7 @@ import io.helidon.webserver.Router;
 
 import java.util.concurrent.ExecutorService;
 
-/** The context of a connection that no listener of Helidon's has accepted. */
+/** The context of a connection that was accepted outside Helidon. */
 public final class StreamConnectionContext implements ConnectionContext {
     private final HelidonSocket socket;
     private final ListenerContext listener;

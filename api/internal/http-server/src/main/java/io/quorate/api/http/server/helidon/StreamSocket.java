@@ -15,10 +15,7 @@ import java.security.cert.Certificate;
 import java.util.Arrays;
 import java.util.Optional;
 
-/**
- * Two streams as the socket that Helidon reads and writes. One thread may read while another
- * writes.
- */
+/** Adapts a pair of streams to a Helidon socket. One thread may read while another writes. */
 public final class StreamSocket implements HelidonSocket {
     private static final int READ_BUFFER_BYTES = 8192;
 
@@ -32,7 +29,7 @@ public final class StreamSocket implements HelidonSocket {
         this.out = out;
     }
 
-    /** The next bytes, or null at the end. */
+    /** Returns the next bytes, or null at end of stream. */
     @Override
     public byte[] get() {
         try {
@@ -43,7 +40,7 @@ public final class StreamSocket implements HelidonSocket {
         }
     }
 
-    /** Helidon is about to drop it and reads by {@link #get}. */
+    /** Deprecated for removal in Helidon, which reads through {@link #get}. */
     @Override
     @SuppressWarnings("removal")
     public int read(BufferData target) {
@@ -65,7 +62,7 @@ public final class StreamSocket implements HelidonSocket {
         }
     }
 
-    /** Ends the wait of a reader too, where the streams are those of a socket. */
+    /** Closes both streams. If they belong to a socket, this also unblocks a reader. */
     @Override
     public void close() {
         closed = true;
@@ -84,7 +81,7 @@ public final class StreamSocket implements HelidonSocket {
 
     @Override
     public void idle() {
-        // There is nothing to give back while nobody asks.
+        // There are no resources to release while idle.
     }
 
     @Override
@@ -97,7 +94,7 @@ public final class StreamSocket implements HelidonSocket {
         return UnknownPeer.PEER;
     }
 
-    /** Whether the bytes are encrypted on their way is known to the acceptor alone. */
+    /** Returns false, because only the acceptor knows whether the connection is encrypted. */
     @Override
     public boolean isSecure() {
         return false;
@@ -113,7 +110,10 @@ public final class StreamSocket implements HelidonSocket {
         return "0x" + Integer.toHexString(System.identityHashCode(this));
     }
 
-    /** The acceptor has looked at the client; nothing here depends on its name. */
+    /**
+     * A placeholder. The acceptor has authenticated the client, and nothing here depends on its
+     * identity.
+     */
     private enum UnknownPeer implements PeerInfo {
         PEER;
 

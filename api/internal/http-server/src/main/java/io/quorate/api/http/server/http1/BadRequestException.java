@@ -1,13 +1,16 @@
 package io.quorate.api.http.server.http1;
 
-/** A request that cannot be understood: it is answered with the status, and the last one. */
+/**
+ * Thrown for a malformed request. The server responds with {@link #status} and closes the
+ * connection.
+ */
 final class BadRequestException extends Exception {
     private static final long serialVersionUID = 1;
 
     final int status;
 
     BadRequestException(int status) {
-        // Clients provoke it: no stack trace.
+        // No stack trace, because clients can trigger this at will.
         super("HTTP status " + status, null, false, false);
         this.status = status;
     }

@@ -7,18 +7,20 @@ import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.server.helidon.SocketSink;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The answer to one request of HTTP/1. The thread that gives it writes the socket, and is held up
- * by a slow client; pieces that come in one {@link SendBatch} leave together.
+ * Writes the response to one HTTP/1 request. The calling thread writes to the socket, so a slow
+ * client blocks it. Chunks written within one {@link SendBatch} are flushed together.
  */
 final class Http1ResponseWriter implements HttpResponseWriter {
     private static final int MAX_BUFFERED_BYTES = 64 << 10;
 
-    /** Room for the date, and for what tells the length. */
+    /** The space reserved for the {@code Date} header and the header that delimits the body. */
     private static final int GENERATED_HEADER_BYTES = 128;
 
     private static final byte[] OK = ascii("HTTP/1.1 200 OK\r\n");
@@ -31,7 +33,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private static final byte[] CONTINUE = ascii("HTTP/1.1 100 Continue\r\n\r\n");
     private static final byte[] EMPTY = {};
 
-    /** Such an answer has no body, not even an empty one. */
+    /** A response with this status has neither a body nor a {@code Content-Length}. */
     private static final int NO_CONTENT = 204;
 
     private static final int SWITCHING_PROTOCOLS = 101;
@@ -41,17 +43,17 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private final boolean closeConnection;
     private final Runnable flushAction = this::flush;
 
-    /** Pieces that have not left yet; guarded by this, as is what follows. */
+    /** Output that has not been flushed. This and the following fields are guarded by this. */
     private byte[] buffer = {};
 
     private int bufferedBytes;
 
-    /** Of an answer that has begun and of which nothing has left; null else. */
-    private ResponseHead pendingHead;
+    /** The head of a streaming response until it is buffered; null otherwise. */
+    private @Nullable ResponseHead pendingHead;
 
     private byte[] extraHeaders = EMPTY;
 
-    /** Whether what goes on ends with the connection: nothing tells where its pieces end. */
+    /** Whether the body is unframed and ends when the connection closes. */
     private boolean closeDelimited;
 
     private boolean started;
@@ -59,7 +61,9 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private boolean ended;
 
     /**
-     * @param closeConnection whether the connection closes behind it
+     * Creates a writer.
+     *
+     * @param closeConnection whether to close the connection after this response
      */
     Http1ResponseWriter(SocketSink sink, RequestHead request, boolean closeConnection) {
         this.sink = sink;
@@ -86,7 +90,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
             return;
         }
         started = true;
-        // All of it in one piece.
+        // Sizes the buffer once for the entire response.
         ensureCapacity(
                 pendingHead.fields().encodeHttp1().length
                         + extraHeaders.length
@@ -112,12 +116,12 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         this.closeDelimited = request.http10() || pendingHead.status() == SWITCHING_PROTOCOLS;
     }
 
-    /** Whether the connection speaks something else from now on. */
+    /** Returns whether the connection has switched to another protocol. */
     synchronized boolean isUpgraded() {
         return closeDelimited && !request.http10();
     }
 
-    /** Tells a client that waits for it to send its body, unless it has its answer already. */
+    /** Sends {@code 100 Continue}, unless the response has already started. */
     synchronized void sendContinue() {
         if (!started && !ended) {
             append(CONTINUE);
@@ -131,7 +135,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         flush();
     }
 
-    /** The head of an answer that goes on, unless it has left. */
+    /** Buffers the head of a streaming response, if it is still pending. */
     private void appendPendingHead() {
         if (pendingHead != null) {
             append(pendingHead);
@@ -190,16 +194,16 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         }
     }
 
-    /** Always true: a client that does not keep up holds up the thread that writes. */
+    /** Always returns true. A slow client blocks the writing thread instead. */
     @Override
     public boolean isReady() {
         return true;
     }
 
     /**
-     * The connection ends: nothing more is sent of it.
+     * Aborts the response because the connection is closing.
      *
-     * @return whether something else may be said instead, because no part of it has left
+     * @return whether an error response may be sent, because no partial response has been written
      */
     synchronized boolean abort() {
         boolean canSendError = ended || !started || pendingHead != null;
@@ -207,12 +211,12 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         return canSendError;
     }
 
-    /** Whether nothing more will be sent. */
+    /** Returns whether the response has completed or was aborted. */
     synchronized boolean isEnded() {
         return ended;
     }
 
-    /** Whether all of it has left. */
+    /** Returns whether the entire response has been written. */
     synchronized boolean isComplete() {
         return complete;
     }
@@ -248,10 +252,10 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         }
     }
 
-    /** A client that has gone is found out by the reader, or by this. */
+    /** Writes the buffer to the socket, and closes the connection if that fails. */
     private synchronized void flush() {
         if (bufferedBytes == 0) {
-            return; // a batch may end after the answer has, and another one be under way
+            return; // A batch may end after this response, when the next one has already started.
         }
         try {
             sink.write(buffer, 0, bufferedBytes);

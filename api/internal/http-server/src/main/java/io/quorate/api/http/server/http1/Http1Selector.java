@@ -11,9 +11,9 @@ import io.quorate.api.http.server.helidon.SingleRequestContext;
 
 import java.util.Set;
 
-/** Takes the connections of a listener that speak HTTP/1.1, or 1.0. */
+/** Selects the HTTP/1.1 and HTTP/1.0 connections of a listener. */
 public final class Http1Selector implements ServerConnectionSelector {
-    /** How a connection of HTTP/2 begins. */
+    /** The start of the HTTP/2 connection preface. */
     private static final String HTTP2_PREFIX = "PRI * HTTP/2.0";
 
     private final HttpHandler handler;
@@ -21,7 +21,9 @@ public final class Http1Selector implements ServerConnectionSelector {
     private final ServerConnectionSelector routing = SingleRequestContext.HTTP1;
 
     /**
-     * @param handler what is served before Helidon's routing is asked
+     * Creates a selector.
+     *
+     * @param handler handles requests ahead of Helidon's routing
      */
     public Http1Selector(HttpHandler handler, ReadHeaderTimeout headerTimeout) {
         this.handler = handler;

@@ -14,18 +14,20 @@ import io.quorate.api.http.server.helidon.PeerAttributes;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 import io.quorate.api.http.server.helidon.SocketSink;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
- * A connection of HTTP/1. Its requests are served by {@link HttpHandler}, and by Helidon what those
- * do not serve.
+ * An HTTP/1 server connection. Each request goes to the {@link HttpHandler} or, if that does not
+ * accept it, to Helidon's routing.
  *
- * <p>Helidon's thread reads all the time, also while an answer goes out: a request's body may stay
- * open for as long as its answer, and a client that goes is noticed at once. A client that sends
- * its next request before it has the answer waits for its turn.
+ * <p>The connection thread keeps reading while a response is written. The request body can
+ * therefore stay open for the duration of the response, and a disconnect is detected immediately. A
+ * pipelined request waits until the previous response has ended.
  */
 public final class Http1ServerConnection implements ServerConnection {
     private static final int MAX_HEAD_BYTES = 64 << 10;
@@ -44,19 +46,19 @@ public final class Http1ServerConnection implements ServerConnection {
     private final SocketSink sink;
     private final SocketInputBuffer input;
 
-    /** The last request that {@link #handler} have taken; null for none. */
-    private volatile Exchange exchange;
+    /** The most recent request that {@link #handler} accepted; null if there was none. */
+    private volatile @Nullable Exchange exchange;
 
-    /** Null while Helidon serves nothing. */
-    private volatile ServerConnection routedConnection;
+    /** The Helidon connection that is serving the current request; null if there is none. */
+    private volatile @Nullable ServerConnection routedConnection;
 
-    /** Whether nothing has come yet of the next request. */
+    /** Whether no byte of the next request has arrived yet. */
     private volatile boolean idle;
 
     private volatile boolean stopping;
     private volatile long lastActivityNanos = System.nanoTime();
 
-    /** A request that is being answered, or was. */
+    /** A request in progress or completed, with its response. */
     private record Exchange(HttpRequestListener listener, Http1ResponseWriter response) {}
 
     public Http1ServerConnection(
@@ -85,10 +87,10 @@ public final class Http1ServerConnection implements ServerConnection {
                 sendError(e.status);
             }
         } catch (EOFException e) {
-            // The client has gone, or the connection was closed under it.
+            // The client disconnected, or the connection was closed locally.
         } finally {
             sink.readingEnded();
-            // A pending timeout would keep the connection's buffers for minutes.
+            // A pending timeout would retain the connection's buffers for minutes.
             headerTimeout.cancel(context);
             if (exchange != null && !exchange.response().isComplete()) {
                 exchange.listener().onCancel();
@@ -97,7 +99,7 @@ public final class Http1ServerConnection implements ServerConnection {
         }
     }
 
-    /** False when that was the last one. */
+    /** Serves one request. Returns false if the connection must be closed. */
     private boolean serveNext(Limit limit)
             throws EOFException, BadRequestException, InterruptedException {
         int headEnd = awaitHead();
@@ -120,14 +122,17 @@ public final class Http1ServerConnection implements ServerConnection {
         return !(closeAfterResponse || stopping) || !response.isEnded();
     }
 
-    /** Waits for a whole head, and tells where it ends in the input. */
+    /**
+     * Blocks until a complete request head has arrived, and returns its end offset in the input.
+     */
     private int awaitHead() throws EOFException, BadRequestException {
         int scanned = 0;
         boolean timeoutStarted = false;
         while (true) {
             skipLeadingLineBreaks();
             if (input.available() > 0 && input.bytes()[input.from()] == TLS_HANDSHAKE) {
-                // A TLS client never completes a head, and would wait until its timeout.
+                // A TLS client never completes a request head, and would wait until its own
+                // timeout.
                 throw new BadRequestException(400);
             }
             int end = RequestHead.findEnd(input.bytes(), input.from() + scanned, input.to());
@@ -144,7 +149,7 @@ public final class Http1ServerConnection implements ServerConnection {
                 timeoutStarted = true;
                 headerTimeout.start(context);
             }
-            // Its last three bytes may begin the empty line.
+            // The last three bytes may be the start of the terminating CRLF CRLF.
             scanned = Math.max(0, input.available() - 3);
             idle = !timeoutStarted;
             boolean open = input.fill();
@@ -155,7 +160,7 @@ public final class Http1ServerConnection implements ServerConnection {
         }
     }
 
-    /** Old clients send one behind a body (RFC 9112 §2.2). */
+    /** Old clients send an extra CRLF after a request body (RFC 9112 §2.2). */
     private void skipLeadingLineBreaks() {
         while (input.available() > 0 && "\r\n".indexOf(input.bytes()[input.from()]) >= 0) {
             input.consume(1);
@@ -178,7 +183,10 @@ public final class Http1ServerConnection implements ServerConnection {
         listener.onRequestEnd();
     }
 
-    /** False when Helidon wants the connection closed. */
+    /**
+     * Passes a request to Helidon's routing. Returns false if Helidon wants to close the
+     * connection.
+     */
     private boolean route(RequestHead head, int headEnd, Limit limit) throws InterruptedException {
         RoutedHttp1Request request = new RoutedHttp1Request(context, input, head, headEnd);
         ServerConnection routed = routing.connection(request);
@@ -186,7 +194,8 @@ public final class Http1ServerConnection implements ServerConnection {
         try {
             routed.handle(limit);
         } catch (CloseConnectionException e) {
-            // So it ends when there is no further request, and when there shall be none.
+            // Helidon throws this both at the end of the single request and to close the
+            // connection.
         } finally {
             routedConnection = null;
         }
@@ -207,7 +216,7 @@ public final class Http1ServerConnection implements ServerConnection {
         try {
             sink.write(bytes, 0, bytes.length);
         } catch (IOException e) {
-            sink.close(); // the next read finds it out
+            sink.close(); // The next read reports the failure.
         }
     }
 
@@ -216,7 +225,10 @@ public final class Http1ServerConnection implements ServerConnection {
         return current != null && !current.response().isEnded();
     }
 
-    /** Zero while something is served: a quiet watch is no idle connection. */
+    /**
+     * Returns zero while a response is in progress, because a connection with a quiet watch is not
+     * idle.
+     */
     @Override
     public Duration idleTime() {
         ServerConnection routed = routedConnection;
@@ -229,8 +241,8 @@ public final class Http1ServerConnection implements ServerConnection {
     }
 
     /**
-     * Helidon stops, or nothing has come for long: first kindly, then at once. A request that has
-     * begun meanwhile is still answered.
+     * Called on shutdown or after the idle timeout: first gracefully, then with {@code interrupt}
+     * set. A request that has already started is still served.
      */
     @Override
     public void close(boolean interrupt) {

@@ -14,10 +14,9 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Hangs up on clients that begin a request and do not come to the end of its head (HT-23). The web
- * server itself looks after connections that are between two requests.
- *
- * <p>Any thread.
+ * Disconnects clients that start a request but do not finish its headers in time, like {@code
+ * ReadHeaderTimeout} in Go's HTTP server. Helidon handles connections that are idle between
+ * requests. Thread-safe.
  */
 public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoCloseable {
     private final Duration timeout;
@@ -27,14 +26,16 @@ public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoClo
                     1, Thread.ofPlatform().daemon().name("http-head-timeout").factory());
 
     /**
-     * @param timeout from the first line of a request to the end of its head
+     * Creates a timeout.
+     *
+     * @param timeout the maximum time from the request line to the end of the headers
      */
     public ReadHeaderTimeout(Duration timeout) {
         this.timeout = timeout;
         timer.setRemoveOnCancelPolicy(true);
     }
 
-    /** A head has begun on the connection. */
+    /** Starts the timeout when a request head begins. */
     void start(ConnectionContext connection) {
         Future<?> timeoutTask =
                 timer.schedule(
@@ -42,7 +43,7 @@ public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoClo
         pendingTimeouts.put(connection.childSocketId(), timeoutTask);
     }
 
-    /** It is complete. */
+    /** Cancels the timeout when the request head is complete. */
     void cancel(ConnectionContext connection) {
         Future<?> timeoutTask = pendingTimeouts.remove(connection.childSocketId());
         if (timeoutTask != null) timeoutTask.cancel(false);
@@ -63,7 +64,7 @@ public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoClo
         try {
             connection.serverSocket().close();
         } catch (UncheckedIOException e) {
-            // It has gone by itself.
+            // Already closed.
         }
     }
 

@@ -6,14 +6,18 @@ import java.io.EOFException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The body of a request of HTTP/1, piece by piece as it comes. For the reader's thread.
+ * Reads the body of an HTTP/1 request incrementally, decoding chunked transfer coding. Confined to
+ * the reader thread.
  *
  * <pre>
- *   while ((count = body.next()) > 0) { ... input.bytes(), input.from() ...; body.take(count); }
+ *   while ((count = body.next()) > 0) {
+ *     ... input.bytes(), input.from() ...
+ *     body.consume(count);
+ *   }
  * </pre>
  */
 final class RequestBodyReader {
-    /** Of a line that tells the length of a chunk, with its extensions, and of all trailers. */
+    /** The limit for a chunk-size line with its extensions, and for all trailers together. */
     private static final int MAX_LINE_BYTES = 8 << 10;
 
     private static final int MAX_CHUNK_SIZE_DIGITS = 15;
@@ -21,16 +25,18 @@ final class RequestBodyReader {
     private final SocketInputBuffer input;
     private final boolean chunked;
 
-    /** Of the body, or of the chunk at the position. */
+    /** The unread bytes of the body, or of the current chunk. */
     private long remaining;
 
-    /** Whether a chunk's line end stands before the next one. */
+    /** Whether the CRLF of the previous chunk precedes the next chunk-size line. */
     private boolean inChunk;
 
     private boolean ended;
 
     /**
-     * @param bytes its length, or {@link RequestHead#CHUNKED}
+     * Creates a reader.
+     *
+     * @param bytes the content length, or {@link RequestHead#CHUNKED}
      */
     RequestBodyReader(SocketInputBuffer input, long bytes) {
         this.input = input;
@@ -40,11 +46,11 @@ final class RequestBodyReader {
     }
 
     /**
-     * Waits for the next bytes.
+     * Blocks until body bytes are available.
      *
-     * @return how many stand at the input's position; 0 at the end of the body
-     * @throws EOFException when the client goes before that
-     * @throws BadRequestException for chunks that are malformed
+     * @return the number of body bytes at the input's position; 0 at the end of the body
+     * @throws EOFException if the client disconnects before the end of the body
+     * @throws BadRequestException if a chunk is malformed
      */
     int next() throws EOFException, BadRequestException {
         if (remaining == 0 && !ended) {
@@ -59,7 +65,7 @@ final class RequestBodyReader {
         return (int) Math.min(remaining, input.available());
     }
 
-    /** Goes on behind so many of the bytes that {@link #next} has found. */
+    /** Consumes some or all of the bytes that {@link #next} reported. */
     void consume(int count) {
         input.consume(count);
         remaining -= count;
@@ -96,7 +102,7 @@ final class RequestBodyReader {
         }
     }
 
-    /** The next line, without its end. */
+    /** Reads a line and returns it without its CRLF. */
     private String readLine() throws EOFException, BadRequestException {
         int length = 0;
         while (true) {
@@ -109,7 +115,7 @@ final class RequestBodyReader {
                                     input.from(),
                                     length,
                                     StandardCharsets.ISO_8859_1);
-                    // A proxy might take a bare CR or LF for the end of the line (RFC 9112 §2.2).
+                    // A proxy might treat a bare CR or LF as a line terminator (RFC 9112 §2.2).
                     if (line.chars().anyMatch(c -> c < ' ' && c != '\t')) {
                         throw new BadRequestException(400);
                     }
@@ -126,7 +132,7 @@ final class RequestBodyReader {
 
     private void fill() throws EOFException {
         if (!input.fill()) {
-            throw new EOFException("the client has gone within its request");
+            throw new EOFException("the client disconnected in the middle of a request");
         }
     }
 }

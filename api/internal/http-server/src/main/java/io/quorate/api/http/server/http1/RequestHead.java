@@ -8,26 +8,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The head of a request of HTTP/1 (RFC 9112), read strictly: what two readers might understand in
- * two ways is refused, so that nobody hides a request in the body of another.
+ * The head of an HTTP/1 request (RFC 9112). Parsing is strict: to prevent request smuggling,
+ * anything that two parsers might interpret differently is rejected.
  *
- * @param request what is asked for
- * @param http10 whether the client speaks HTTP/1.0
- * @param bodyBytes length of the body, or {@link #CHUNKED}
- * @param closeConnection whether the client wants the connection closed after the answer
+ * @param request the method, target and headers
+ * @param http10 whether the request uses HTTP/1.0
+ * @param bodyBytes the content length, or {@link #CHUNKED}
+ * @param closeConnection whether the client asks to close the connection after the response
  */
 record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean closeConnection) {
-    /** The body tells by itself where it ends. */
+    /** The value of {@link #bodyBytes} for chunked transfer coding. */
     static final long CHUNKED = -1;
 
-    /** Whether the client sends its body when it is told to go on, and not before. */
+    /** Returns whether the client waits for {@code 100 Continue} before it sends the body. */
     boolean expectsContinue() {
         return bodyBytes != 0 && request.header("expect").equalsIgnoreCase("100-continue");
     }
 
     /**
-     * Where the head ends that begins there, behind its empty line; negative when that has not come
-     * yet.
+     * Returns the offset after the empty line that ends a head, or -1 if the range contains none.
      */
     static int findEnd(byte[] bytes, int from, int to) {
         for (int i = from + 3; i < to; i++) {
@@ -42,10 +41,10 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
     }
 
     /**
-     * Reads a whole head.
+     * Parses a complete request head.
      *
-     * @param attributes of the connection
-     * @throws BadRequestException for one that is malformed, or asks for what we have not
+     * @param attributes the connection attributes
+     * @throws BadRequestException if the head is malformed or requires an unsupported feature
      */
     static RequestHead parse(byte[] bytes, int from, int to, Attributes attributes)
             throws BadRequestException {
@@ -55,7 +54,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
     private static final class Parser {
         private static final int MAX_LENGTH_DIGITS = 18;
 
-        /** Each character of a token in lower case; 0 for those that no token has. */
+        /** Maps each token character to lower case, and all other bytes to 0. */
         private static final byte[] TOKEN = new byte[256];
 
         static {
@@ -77,7 +76,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
         Parser(byte[] bytes, int from, int to) {
             this.bytes = bytes;
             this.position = from;
-            this.end = to - 2; // the empty line
+            this.end = to - 2; // excludes the final empty line
         }
 
         RequestHead parse(Attributes attributes) throws BadRequestException {
@@ -107,7 +106,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             return new RequestHead(request, http10, bodyBytes(), closeConnection);
         }
 
-        /** The visible characters before the one that ends them. */
+        /** Reads visible characters up to the terminator, and consumes the terminator. */
         private String readUntil(char terminator) throws BadRequestException {
             int start = position;
             while (bytes[position] != terminator) {
@@ -127,7 +126,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             recordField(name, value);
         }
 
-        /** In lower case, up to its colon. */
+        /** Reads a field name and its colon, and returns the name in lower case. */
         private String readFieldName() throws BadRequestException {
             int start = position;
             while (TOKEN[bytes[position] & 0xff] != 0) {
@@ -144,7 +143,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             return new String(name, StandardCharsets.ISO_8859_1);
         }
 
-        /** Without the blanks around it, up to the end of its line. */
+        /** Reads the rest of a field line, and returns it without surrounding whitespace. */
         private String readFieldValue() throws BadRequestException {
             while (isBlank(bytes[position])) {
                 position++;
@@ -190,7 +189,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
                 case "connection" -> connection += "," + value;
                 case "host" -> hostCount++;
                 default -> {
-                    // Not the connection's business.
+                    // Irrelevant to framing and connection management.
                 }
             }
         }

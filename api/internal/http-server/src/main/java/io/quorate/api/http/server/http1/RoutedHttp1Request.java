@@ -6,6 +6,8 @@ import io.helidon.webserver.ConnectionContext;
 import io.quorate.api.http.server.helidon.SingleRequestContext;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.EOFException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -13,11 +15,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One request of a connection, as a connection that brings nothing else: so Helidon serves it and
- * gives the connection back.
+ * Presents one HTTP/1 request to Helidon as a connection with a single request, so that Helidon
+ * returns control after serving it.
  */
 final class RoutedHttp1Request extends SingleRequestContext {
-    /** Of a body that nobody wants; what is longer is not worth the wait. */
+    /** The limit for discarding an unread body. A longer one is not worth waiting for. */
     private static final int MAX_DRAIN_BYTES = 256 << 10;
 
     private final DataReader reader = DataReader.create(this::next);
@@ -25,14 +27,16 @@ final class RoutedHttp1Request extends SingleRequestContext {
     private final RequestHead head;
     private final RequestBodyReader body;
 
-    /** Null once Helidon has it. */
-    private byte[] headBytes;
+    /** The request head; null once Helidon has read it. */
+    private byte @Nullable [] headBytes;
 
     private boolean ended;
     private boolean finished;
 
     /**
-     * @param headEnd where the body begins in the input
+     * Consumes the request head from the input.
+     *
+     * @param headEnd the offset in the input at which the body begins
      */
     RoutedHttp1Request(
             ConnectionContext connection, SocketInputBuffer input, RequestHead head, int headEnd) {
@@ -45,7 +49,7 @@ final class RoutedHttp1Request extends SingleRequestContext {
         this.body = new RequestBodyReader(input, head.bodyBytes());
     }
 
-    /** Considers every field of that name, as Helidon does. */
+    /** Checks all headers for {@code Expect}, as Helidon does. */
     private static boolean hasExpect(RequestHead head) {
         List<String> names = new ArrayList<>();
         head.request().forEachHeader((name, value) -> names.add(name));
@@ -53,9 +57,10 @@ final class RoutedHttp1Request extends SingleRequestContext {
     }
 
     /**
-     * Helidon knows no HTTP/1.0, which health checks and proxies speak; as a last request of 1.1 it
-     * is answered in a way that they understand. And where a client asks whether to send its body,
-     * Helidon answers without it and then takes the body for the next request.
+     * Rewrites a head to work around two limitations of Helidon. It does not support HTTP/1.0,
+     * which health checks and proxies use; as HTTP/1.1 with {@code Connection: close}, the request
+     * gets a response that they understand. With {@code Expect: 100-continue}, Helidon may respond
+     * without reading the body and then parse the body as the next request.
      */
     private byte[] rewriteHead(byte[] original) {
         String text =
@@ -73,14 +78,14 @@ final class RoutedHttp1Request extends SingleRequestContext {
         return reader;
     }
 
-    /** Whether the request was served and the client may send another one. */
+    /** Returns whether the request was served completely, so that the connection can be reused. */
     boolean isFinished() {
         return finished;
     }
 
     /**
-     * Reads what Helidon has left of the body. A connection that is closed with something unread is
-     * reset, and the client may lose its answer.
+     * Discards the part of the body that Helidon did not read. Closing a socket with unread data
+     * sends a TCP reset, and the client may then lose the response.
      */
     void drainBody() {
         try {
@@ -92,7 +97,7 @@ final class RoutedHttp1Request extends SingleRequestContext {
                 drained += count;
             }
         } catch (EOFException | BadRequestException e) {
-            // There is no rest.
+            // Nothing more can be read.
         }
     }
 
@@ -109,7 +114,7 @@ final class RoutedHttp1Request extends SingleRequestContext {
         try {
             return nextBodyChunk();
         } catch (EOFException | BadRequestException e) {
-            throw new CloseConnectionException("the request has no end", e);
+            throw new CloseConnectionException("truncated or malformed request body", e);
         }
     }
 

@@ -6,7 +6,7 @@ import io.quorate.api.http.HeaderFields;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The Date of an answer over HTTP/2, made once a second. */
+/** The {@code Date} header of HTTP/2 responses, cached for the current second. Thread-safe. */
 final class DateHeader {
     private static volatile DateHeader cached = new DateHeader(new byte[0]);
 
@@ -14,7 +14,9 @@ final class DateHeader {
     private final HeaderFields fields;
 
     /**
-     * @param date with the line end that it has in HTTP/1
+     * Creates the header.
+     *
+     * @param date the value in Helidon's HTTP/1 encoding, with a trailing CRLF
      */
     private DateHeader(byte[] date) {
         this.date = date;

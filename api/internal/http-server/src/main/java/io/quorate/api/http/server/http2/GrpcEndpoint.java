@@ -18,12 +18,10 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 
 /**
- * HTTP/2 on one Helidon WebServer listener: gRPC services, and plain HTTP beside them.
+ * Adds HTTP/2 to a Helidon WebServer listener, serving gRPC and optionally plain HTTP. Thread-safe.
  *
- * <p>Order of a clean end: {@link #stop}, wait for it or for the grace to pass, then {@code
- * WebServer.stop()}, then {@link #close}.
- *
- * <p>Thread-safe.
+ * <p>To shut down cleanly, call {@link #stop}, wait for it to complete or for the grace period to
+ * elapse, call {@code WebServer.stop()}, and then call {@link #close}.
  */
 public final class GrpcEndpoint implements AutoCloseable {
     private final GrpcServer server;
@@ -34,7 +32,8 @@ public final class GrpcEndpoint implements AutoCloseable {
             GrpcServerSettings settings,
             TrafficListener traffic) {
         ThreadFactory threadFactory = Thread.ofVirtual().name("grpc-", 0).factory();
-        // Not an ExecutorService: the last callbacks of a stopped server must never be rejected.
+        // Not an ExecutorService, because the final callbacks of a stopped server must never be
+        // rejected.
         Executor executor = task -> threadFactory.newThread(task).start();
         this.timer =
                 new ScheduledThreadPoolExecutor(
@@ -47,7 +46,7 @@ public final class GrpcEndpoint implements AutoCloseable {
                         services, settings, executor, timer, Deadline.getSystemTicker(), traffic);
     }
 
-    /** As below, for a listener that speaks nothing but gRPC. */
+    /** Installs HTTP/2 on a gRPC-only listener. */
     public static GrpcEndpoint install(
             ListenerConfig.BuilderBase<?, ?> listener,
             List<ServerServiceDefinition> services,
@@ -57,14 +56,15 @@ public final class GrpcEndpoint implements AutoCloseable {
     }
 
     /**
-     * Adds HTTP/2 to a listener that is being configured, the default socket's or a named one's.
+     * Installs HTTP/2 on a listener that is being configured, either the default socket or a named
+     * one.
      *
-     * @param services with their interceptors already applied ({@code
+     * @param services the services, with their interceptors applied ({@code
      *     ServerInterceptors.intercept})
-     * @param httpHandler plain HTTP that is served without asking the listener's routing; empty
-     *     where nothing but gRPC is spoken
-     * @param traffic told of every read and write (ME-27)
-     * @throws IllegalArgumentException when two services define a method of the same name
+     * @param httpHandler handles plain HTTP requests ahead of the listener's routing; empty for a
+     *     gRPC-only listener
+     * @param traffic counts the bytes read and written
+     * @throws IllegalArgumentException if two services define the same method
      */
     public static GrpcEndpoint install(
             ListenerConfig.BuilderBase<?, ?> listener,
@@ -78,22 +78,22 @@ public final class GrpcEndpoint implements AutoCloseable {
     }
 
     /**
-     * Stops gRPC gracefully on all connections of the listener: clients are told to go elsewhere,
-     * open calls may end by themselves within the grace, then they are cancelled. New connections
-     * are turned away.
+     * Starts a graceful shutdown of all HTTP/2 connections. Clients receive GOAWAY, and new
+     * connections are closed. Active calls may complete within the grace period, and are cancelled
+     * afterwards.
      *
-     * @return completes when no gRPC connection is left
+     * @return a future that completes when all connections are closed
      */
     public CompletableFuture<Void> stop(Duration gracePeriod) {
         return server.stop(gracePeriod);
     }
 
-    /** gRPC connections open now. */
+    /** Returns the number of open HTTP/2 connections. */
     public int connectionCount() {
         return server.connectionCount();
     }
 
-    /** Cuts what {@link #stop} has left and ends the timer. Harmless when repeated. */
+    /** Closes the connections that remain after {@link #stop}, and stops the timer. Idempotent. */
     @Override
     public void close() {
         server.stopNow();

@@ -13,8 +13,8 @@ import io.quorate.api.http.server.helidon.SocketSink;
 import java.time.Duration;
 
 /**
- * An HTTP/2 connection on a Helidon listener: Helidon's thread reads the socket and feeds our core,
- * our core writes to the socket.
+ * An HTTP/2 connection on a Helidon listener. Helidon's connection thread reads from the socket and
+ * feeds a {@link GrpcServerConnection}, which writes to the socket directly.
  */
 final class HelidonHttp2Connection implements ServerConnection {
     private final GrpcServer server;
@@ -25,7 +25,9 @@ final class HelidonHttp2Connection implements ServerConnection {
     private volatile GrpcServerConnection core;
 
     /**
-     * @param httpHandler serves what is not gRPC
+     * Creates a connection.
+     *
+     * @param httpHandler handles requests other than gRPC
      */
     HelidonHttp2Connection(GrpcServer server, HttpHandler httpHandler, ConnectionContext context) {
         this.server = server;
@@ -43,8 +45,9 @@ final class HelidonHttp2Connection implements ServerConnection {
         SocketInputBuffer input =
                 new SocketInputBuffer(context.serverSocket(), context.dataReader());
         try {
-            // Reads on after the connection has ended: returning would close the socket before the
-            // last frames, such as GOAWAY, are written. The sink is closed after them.
+            // Keeps reading after the connection has ended, because returning would close the
+            // socket before the last frames, such as GOAWAY, are written. The sink is closed after
+            // them.
             while (input.fill()) {
                 connection.receive(input.bytes(), input.from(), input.available());
                 input.consume(input.available());
@@ -57,8 +60,8 @@ final class HelidonHttp2Connection implements ServerConnection {
     }
 
     /**
-     * Zero once there was a request: a quiet watch is no idle connection, and keepalive finds the
-     * dead ones. Before it Helidon's timeout applies.
+     * Returns zero after the first request: a connection with a quiet watch is not idle, and
+     * keepalive detects dead clients. Until then, Helidon's idle timeout applies.
      */
     @Override
     public Duration idleTime() {
@@ -68,7 +71,7 @@ final class HelidonHttp2Connection implements ServerConnection {
                 : Duration.ofNanos(System.nanoTime() - openedNanos);
     }
 
-    /** Helidon stops: first kindly, then at once. */
+    /** Called when Helidon shuts down: first gracefully, then with {@code interrupt} set. */
     @Override
     public void close(boolean interrupt) {
         GrpcServerConnection connection = core;

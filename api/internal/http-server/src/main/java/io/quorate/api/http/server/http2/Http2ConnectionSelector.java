@@ -10,17 +10,19 @@ import io.quorate.api.http.grpc.server.GrpcServer;
 import java.util.Optional;
 import java.util.Set;
 
-/** Takes the HTTP/2 connections of a listener, by prior knowledge or by ALPN. */
+/** Selects the HTTP/2 connections of a listener, negotiated by ALPN or with prior knowledge. */
 public final class Http2ConnectionSelector implements ServerConnectionSelector {
-    /** How such a connection begins. */
+    /** The client connection preface (RFC 9113 §3.4). */
     public static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
     private final GrpcServer server;
     private final Optional<HttpHandler> httpHandler;
 
     /**
-     * @param httpHandler plain HTTP that is served without asking the listener's routing; empty
-     *     where nothing but gRPC is spoken
+     * Creates a selector.
+     *
+     * @param httpHandler handles plain HTTP requests ahead of the listener's routing; empty for a
+     *     gRPC-only listener
      */
     public Http2ConnectionSelector(GrpcServer server, Optional<HttpHandler> httpHandler) {
         this.server = server;

@@ -11,17 +11,19 @@ import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.server.helidon.SingleRequestContext;
 
+import org.jspecify.annotations.Nullable;
+
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Set;
 
-/** One request of HTTP/2, as a connection of HTTP/1.1 that brings nothing else. */
+/** Presents one HTTP/2 request to Helidon as an HTTP/1.1 connection with a single request. */
 public final class RoutedHttp2Request extends SingleRequestContext implements HttpRequestListener {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
 
-    /** Pieces of a body that Helidon has not read yet; above it the client waits. */
+    /** The number of body chunks that Helidon has not read, above which the client is blocked. */
     private static final int MAX_QUEUED_CHUNKS = 4;
 
     private static final byte[] LAST_CHUNK = "0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -31,11 +33,13 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
     private final DataReader reader = DataReader.create(this::next);
     private final RoutedResponseTranslator translator;
 
-    /** Whether the length of the body is not known before its end. */
+    /**
+     * Whether the body has no {@code content-length} and is passed on with chunked transfer coding.
+     */
     private final boolean chunked;
 
-    /** Null once Helidon has it. */
-    private byte[] head;
+    /** The encoded request head; null once Helidon has read it. */
+    private byte @Nullable [] head;
 
     // Guarded by this.
     private final ArrayDeque<byte[]> body = new ArrayDeque<>();
@@ -72,16 +76,16 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         return text.append("\r\n").toString();
     }
 
-    /** Runs to the end of the answer. */
+    /** Runs Helidon's routing on the calling thread until the response has ended. */
     public void serve(ServerConnectionSelector http1, Limit limit) {
         try {
             http1.connection(this).handle(limit);
         } catch (CloseConnectionException e) {
-            // So it ends: there is no further request.
+            // Expected, because there is no further request.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "a page was not served to its end", e);
+            LOG.log(Level.WARNING, "failed to complete an HTTP response", e);
         } finally {
             synchronized (this) {
                 served = true;
@@ -92,7 +96,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         }
     }
 
-    // ---- what Helidon meets
+    // ---- Helidon's view of the connection
 
     @Override
     public DataReader dataReader() {
@@ -126,7 +130,10 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         return chunk;
     }
 
-    /** Waits for the next piece; null when the body is over, and with it the connection. */
+    /**
+     * Blocks until the next chunk arrives. Returns null at the end of the body, which Helidon sees
+     * as end of stream.
+     */
     private synchronized byte[] nextBodyChunk() {
         while (body.isEmpty() && !ended && !cancelled) {
             try {
@@ -137,7 +144,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
             }
         }
         if (cancelled) {
-            throw new CloseConnectionException("the client has gone");
+            throw new CloseConnectionException("the client disconnected");
         }
         notifyAll();
         if (body.isEmpty() && chunked && !lastChunkSent) {
@@ -147,7 +154,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         return body.poll();
     }
 
-    // ---- what the client does
+    // ---- HTTP/2 stream events
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
@@ -176,7 +183,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
 
     @Override
     public void onWritable() {
-        // Helidon's thread waits in its write.
+        // Not needed, because Helidon's thread blocks in its write.
     }
 
     @Override

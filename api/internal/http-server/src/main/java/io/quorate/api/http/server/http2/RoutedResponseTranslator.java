@@ -15,9 +15,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What Helidon writes as the answer to one request of HTTP/1.1, for a client of HTTP/2. */
+/**
+ * Parses the HTTP/1.1 response that Helidon writes for one request, and forwards it to an HTTP/2
+ * stream.
+ */
 final class RoutedResponseTranslator implements DataWriter {
-    /** Headers of the connection, which there is not; the date comes from the sender. */
+    /**
+     * Connection-specific headers, which HTTP/2 forbids, and {@code Date}, which is added
+     * separately.
+     */
     private static final Set<String> OMITTED_HEADERS =
             Set.of("connection", "keep-alive", "transfer-encoding", "date");
 
@@ -40,31 +46,33 @@ final class RoutedResponseTranslator implements DataWriter {
     private byte[] pending = {};
     private State state = State.HEAD;
 
-    /** Of the body, or of the chunk. */
+    /** The bytes of the body, or of the current chunk, that have not been forwarded. */
     private long remaining;
 
     private volatile boolean cancelled;
 
     /**
-     * @param headOnly whether the answer has no body, whatever its head says
+     * Creates a translator.
+     *
+     * @param headOnly whether the response has no body regardless of its headers, as for HEAD
      */
     RoutedResponseTranslator(HttpResponseWriter response, boolean headOnly) {
         this.response = response;
         this.headOnly = headOnly;
     }
 
-    /** Nobody reads any more: further writes fail, as on a socket. */
+    /** Makes further writes fail as on a closed socket, after the client has cancelled. */
     void cancel() {
         cancelled = true;
     }
 
-    /** No more will be written. */
+    /** Ends the response after Helidon has finished writing. */
     void finish() {
         switch (state) {
             case HEAD -> response.send(INTERNAL_ERROR, new byte[0]);
             case BODY, CHUNK_SIZE, CHUNK, CHUNK_END -> response.end();
             case DONE -> {
-                // It was complete.
+                // Already complete.
             }
         }
         state = State.DONE;
@@ -90,18 +98,18 @@ final class RoutedResponseTranslator implements DataWriter {
     @Override
     public void write(BufferData buffer) {
         if (cancelled) {
-            throw new UncheckedIOException(new IOException("the client has gone"));
+            throw new UncheckedIOException(new IOException("the client disconnected"));
         }
         byte[] bytes = buffer.readBytes();
         int previousLength = pending.length;
         pending = Arrays.copyOf(pending, previousLength + bytes.length);
         System.arraycopy(bytes, 0, pending, previousLength, bytes.length);
         while (step()) {
-            // on to what follows
+            // Continues until more input is needed.
         }
     }
 
-    /** Goes on by one part of the answer; false when more bytes are needed for it. */
+    /** Processes the next part of the response. Returns false if more input is needed. */
     private boolean step() {
         return switch (state) {
             case HEAD -> parseHead();
@@ -137,7 +145,7 @@ final class RoutedResponseTranslator implements DataWriter {
         String[] lines = new String(consume(end + 4), StandardCharsets.ISO_8859_1).split("\r\n");
         int status = Integer.parseInt(lines[0].split(" ")[1]);
         if (status < 200) {
-            return true; // a word on the way, which HTTP/2 can do without
+            return true; // Interim responses are not forwarded.
         }
         List<String> fields = new ArrayList<>();
         boolean chunked = false;

@@ -11,8 +11,8 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.server.helidon.SingleRequestContext;
 
 /**
- * What a connection of HTTP/2 serves beside gRPC: calls, and else what Helidon's routing has.
- * Helidon meets each request of the latter as a connection of HTTP/1.1 that brings nothing else.
+ * Handles the plain HTTP requests of an HTTP/2 connection. A request that the delegate does not
+ * accept goes to Helidon's routing, as an HTTP/1.1 connection with a single request.
  */
 final class RoutingFallbackHandler implements HttpHandler {
     private static final ServerConnectionSelector HTTP1 = SingleRequestContext.HTTP1;
@@ -38,7 +38,7 @@ final class RoutingFallbackHandler implements HttpHandler {
             return delegate.open(request, response);
         }
         RoutedHttp2Request routed = new RoutedHttp2Request(context, request, response);
-        Thread.ofVirtual().name("page").start(() -> routed.serve(HTTP1, UNLIMITED));
+        Thread.ofVirtual().name("http-routing").start(() -> routed.serve(HTTP1, UNLIMITED));
         return routed;
     }
 }

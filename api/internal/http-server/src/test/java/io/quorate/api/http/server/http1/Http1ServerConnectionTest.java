@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** What a client of HTTP/1 sends and gets, byte by byte. */
+/** Tests the HTTP/1 connection at the byte level. */
 @Timeout(60)
 final class Http1ServerConnectionTest {
     private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of("Kind", "call"));
@@ -49,8 +49,8 @@ final class Http1ServerConnectionTest {
     private Socket socket;
 
     /**
-     * Below {@code /call}: answers a request with its body, at {@code /call/live} and {@code
-     * /call/switch} each piece as it comes.
+     * Echoes the request body for paths under {@code /call}. For {@code /call/live} and {@code
+     * /call/switch}, echoes each chunk as it arrives.
      */
     private static final class EchoHandler implements HttpHandler {
         final CountDownLatch cancelled = new CountDownLatch(1);
@@ -144,12 +144,12 @@ final class Http1ServerConnectionTest {
         socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** What comes until it ends so, with the date left out. */
+    /** Reads until the input ends with the given suffix, and removes {@code Date} headers. */
     private String readUntil(String end) throws IOException {
         StringBuilder text = new StringBuilder();
         while (!text.toString().endsWith(end)) {
             int next = socket.getInputStream().read();
-            if (next < 0) return text + " and the end";
+            if (next < 0) return text + " <EOF>";
             text.append((char) next);
         }
         return text.toString().replaceAll("Date: [^\r]*\r\n", "");
@@ -246,7 +246,7 @@ final class Http1ServerConnectionTest {
         assertEquals(okResponse("three"), readUntil("three"));
     }
 
-    /** Or it would be reset under a client that still sends, which then reads no answer. */
+    /** Otherwise a client that is still sending would get a TCP reset and lose the response. */
     @Test
     void bodyIsDrainedBeforeConnectionCloses() throws IOException {
         send("POST /deaf HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 3\r\n\r\n");
@@ -264,7 +264,7 @@ final class Http1ServerConnectionTest {
         assertEquals("stop", readAll());
     }
 
-    /** When a connection was idle for long, or the server stops, just as a request comes. */
+    /** Covers an idle timeout or a shutdown that races with an incoming request. */
     @Test
     void receivedRequestIsServedDuringGracefulClose() throws Exception {
         var input =
@@ -293,7 +293,7 @@ final class Http1ServerConnectionTest {
         assertTrue(output.toString(StandardCharsets.US_ASCII).endsWith("\r\n\r\none"));
     }
 
-    /** Health checks of proxies speak it. */
+    /** The health checks of proxies use HTTP/1.0. */
     @Test
     void http10ClientsAreServed() throws IOException {
         send("GET /page HTTP/1.0\r\n\r\n");

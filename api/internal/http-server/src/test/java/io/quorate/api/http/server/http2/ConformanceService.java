@@ -26,7 +26,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** A service whose requests say what the handler shall do; messages are plain bytes. */
+/** A test service whose requests are commands for the handler. Messages are raw bytes. */
 final class ConformanceService {
     static final Metadata.Key<String> ECHO =
             Metadata.Key.of("echo", Metadata.ASCII_STRING_MARSHALLER);
@@ -50,16 +50,16 @@ final class ConformanceService {
 
     private static final Context.Key<String> ECHO_VALUE = Context.key("echo");
 
-    /** Filled by handlers: a word for every cancel, deadline and other event a probe waits for. */
+    /** The events that handlers have recorded, such as cancellations, for tests to await. */
     final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
-    /** Handlers of "gate" wait here. */
+    /** Blocks handlers of the {@code gate} command. */
     final Semaphore gate = new Semaphore(0);
 
-    /** Counts handlers of "gate" that have come in. */
+    /** Counts the handlers of the {@code gate} command that have started. */
     final Semaphore arrived = new Semaphore(0);
 
-    /** One permit lets ONE_BY_ONE take one message. */
+    /** Each permit lets {@link #ONE_BY_ONE} read one message. */
     final Semaphore readPermits = new Semaphore(0);
 
     static MethodDescriptor<byte[], byte[]> method(String name, MethodDescriptor.MethodType type) {
@@ -113,7 +113,7 @@ final class ConformanceService {
                 responseObserver.onError(
                         Status.ABORTED.withDescription("why").asRuntimeException(trailers));
             }
-            case "boom" -> throw new IllegalStateException("a broken handler, on purpose");
+            case "boom" -> throw new IllegalStateException("injected handler failure");
             case "big" -> respond(responseObserver, random(Integer.parseInt(command[1])));
             case "gzip" -> {
                 ((ServerCallStreamObserver<byte[]>) responseObserver).setCompression("gzip");
@@ -139,7 +139,7 @@ final class ConformanceService {
         }
     }
 
-    /** Waits for its Context to be cancelled, and answers nothing. */
+    /** Blocks until the Context is cancelled, and never responds. */
     private void hang() {
         CountDownLatch cancelled = new CountDownLatch(1);
         Context.current().addListener(c -> cancelled.countDown(), Runnable::run);
@@ -163,7 +163,10 @@ final class ConformanceService {
         responseObserver.onCompleted();
     }
 
-    /** "N:SIZE": sends N messages as fast as isReady allows, then completes. */
+    /**
+     * For the request {@code N:SIZE}, sends N messages as fast as flow control allows, and then
+     * completes.
+     */
     private void stream(byte[] request, StreamObserver<byte[]> responseObserver) {
         String[] numbers = text(request).split(":");
         int count = Integer.parseInt(numbers[0]);
@@ -226,7 +229,7 @@ final class ConformanceService {
         };
     }
 
-    /** Takes a message only when the probe gives a permit. */
+    /** Requests a message only when the test releases a permit. */
     private StreamObserver<byte[]> oneByOne(StreamObserver<byte[]> responseObserver) {
         var out = (ServerCallStreamObserver<byte[]>) responseObserver;
         out.disableAutoRequest();
@@ -258,7 +261,8 @@ final class ConformanceService {
     }
 
     /**
-     * Echoes metadata into the response headers and the Context; rejects before the request is in.
+     * Echoes metadata into the response headers and the Context. With {@link #REJECT}, rejects the
+     * call before its request arrives.
      */
     private static final class EchoMetadataInterceptor implements ServerInterceptor {
         @Override

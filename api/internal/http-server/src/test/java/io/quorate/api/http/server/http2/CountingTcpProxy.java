@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A TCP relay in front of a server: counts connections and cuts them without a word. */
+/** A TCP proxy that counts connections and can reset them abruptly. */
 final class CountingTcpProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final int targetPort;
@@ -49,7 +49,7 @@ final class CountingTcpProxy implements AutoCloseable {
         try {
             server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
         } catch (IOException e) {
-            // Nobody listens there any more: the client sees the same.
+            // The server is no longer listening, so disconnect the client too.
             client.close();
             return;
         }
@@ -74,19 +74,19 @@ final class CountingTcpProxy implements AutoCloseable {
                             out.write(buffer, 0, count);
                         }
                     } catch (IOException e) {
-                        // One side has gone; closing the other is all there is to do.
+                        // One side has disconnected; try-with-resources closes the other.
                     }
                 });
     }
 
-    /** Resets every connection: neither GOAWAY nor RST_STREAM nor FIN. */
+    /** Resets all connections with TCP RST, without GOAWAY, RST_STREAM or FIN. */
     void resetConnections() {
         for (Socket socket : sockets) {
             try {
                 socket.setSoLinger(true, 0);
                 socket.close();
             } catch (IOException e) {
-                // It was closed already.
+                // Already closed.
             }
         }
         sockets.clear();

@@ -39,17 +39,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * What a gRPC server must be able to do, asked by grpc-java's Netty client (and by raw frames where
- * no client would say such a thing). Runs on our mount, on stock Helidon and on grpc-java's own
- * server, the oracle: a probe the oracle fails is a wrong probe.
+ * Conformance tests for a gRPC server, driven by grpc-java's Netty client. They run against our
+ * server, stock Helidon, and grpc-java's own server. The last is the reference: if it fails a test,
+ * the test is wrong.
  */
 @Timeout(120)
 abstract class GrpcConformanceContract {
-    /** A server under probe. */
+    /** The server under test. */
     interface Server extends AutoCloseable {
         int port();
 
-        /** Begins a graceful stop: GOAWAY, open calls may end. */
+        /** Starts a graceful shutdown: sends GOAWAY and lets active calls complete. */
         void stop(Duration gracePeriod);
 
         @Override
@@ -140,13 +140,13 @@ abstract class GrpcConformanceContract {
                 CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS));
     }
 
-    /** Waits for the service to note this event; others are skipped. */
+    /** Waits until the service records the given event, skipping all others. */
     void awaitEvent(String event) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
         while (true) {
             String next = service.events.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (next == null) {
-                fail("the service never noted: " + event);
+                fail("the service never recorded the event " + event);
             }
             if (next.equals(event)) {
                 return;
@@ -164,10 +164,10 @@ abstract class GrpcConformanceContract {
 
     private void assertConnectionSurvived() {
         assertEquals("still here", call("still here"));
-        assertEquals(1, proxy.accepted(), "connections the client needed");
+        assertEquals(1, proxy.accepted(), "the client must not have reconnected");
     }
 
-    // ---- answers
+    // ---- Responses
 
     @Test
     void unaryCallReturnsResponse() {
@@ -243,7 +243,7 @@ abstract class GrpcConformanceContract {
                 thrown.getTrailers().get(ConformanceService.ECHO_BIN));
     }
 
-    // ---- deadlines, cancel, disconnect
+    // ---- Deadlines, cancellation and disconnects
 
     @Test
     void deadlineIsInTheContext() {
@@ -255,7 +255,7 @@ abstract class GrpcConformanceContract {
 
     @Test
     void expiredDeadlineCancelsHandler() throws Exception {
-        // So that there is a connection before the deadline runs.
+        // Establishes the connection before the deadline starts.
         call("hello");
         var call =
                 callAsync(
@@ -310,7 +310,7 @@ abstract class GrpcConformanceContract {
         assertEquals("through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));
     }
 
-    // ---- sizes
+    // ---- Message sizes
 
     @Test
     void largeResponsesArrive() {
@@ -368,7 +368,8 @@ abstract class GrpcConformanceContract {
     @Test
     @Tag("GS-16")
     void decompressionBombIsRejected() {
-        // 10 MiB of zeros are 10 kB of gzip: under the limit on the wire, over it unpacked.
+        // 10 MiB of zeros compress to 10 kB: below the limit on the wire, but above it after
+        // decompression.
         var thrown =
                 assertThrows(
                         StatusRuntimeException.class,
@@ -380,7 +381,8 @@ abstract class GrpcConformanceContract {
                                                 .withCompression("gzip")
                                                 .withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
                                         new byte[10 << 20]));
-        // grpc-java notices while the marshaller reads, too late for a status of its own: UNKNOWN.
+        // grpc-java detects this inside the marshaller, too late for a specific status, and reports
+        // UNKNOWN.
         assertTrue(
                 List.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNKNOWN)
                         .contains(thrown.getStatus().getCode()),
@@ -415,7 +417,7 @@ abstract class GrpcConformanceContract {
         return encoding == null ? "identity" : encoding;
     }
 
-    // ---- many at once
+    // ---- Concurrency
 
     @Test
     @Tag("GS-08")
@@ -453,7 +455,10 @@ abstract class GrpcConformanceContract {
         assertConnectionSurvived();
     }
 
-    /** Makes {@code count} calls, {@code concurrency} at a time, and counts what went wrong. */
+    /**
+     * Makes the given number of calls with bounded concurrency, and returns the count of each kind
+     * of error.
+     */
     private Map<String, Integer> runConcurrentCalls(
             int count,
             int concurrency,
@@ -494,7 +499,9 @@ abstract class GrpcConformanceContract {
         }
         if (!slots.tryAcquire(concurrency, WAIT_SECONDS, TimeUnit.SECONDS)) {
             errors.merge(
-                    "calls without an end", concurrency - slots.availablePermits(), Integer::sum);
+                    "calls that never completed",
+                    concurrency - slots.availablePermits(),
+                    Integer::sum);
         }
         return errors;
     }
@@ -552,7 +559,7 @@ abstract class GrpcConformanceContract {
                 "5000000", ConformanceService.text(result.get(WAIT_SECONDS, TimeUnit.SECONDS)));
     }
 
-    // ---- back-pressure
+    // ---- Backpressure
 
     @Test
     void slowReaderBlocksOnlyItsOwnStream() throws Exception {
@@ -561,7 +568,8 @@ abstract class GrpcConformanceContract {
         assertTrue(reader.messages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
         String full = service.events.poll(WAIT_SECONDS, TimeUnit.SECONDS);
         assertTrue(
-                full != null && full.startsWith("full:"), "the sender was told to wait: " + full);
+                full != null && full.startsWith("full:"),
+                "the sender must have been blocked: " + full);
         assertConnectionSurvived();
         reader.call.request(1000);
         assertTrue(
@@ -591,15 +599,17 @@ abstract class GrpcConformanceContract {
         service.readPermits.release();
         awaitEvent("took:1");
         assertConnectionSurvived();
-        assertFalse(stream.call.isReady(), "6 MB went to a handler that took one message");
-        assertTrue(service.events.isEmpty(), "a message was taken that nobody asked for");
+        assertFalse(
+                stream.call.isReady(),
+                "6 MB were sent although the handler requested only one message");
+        assertTrue(service.events.isEmpty(), "a message was delivered without being requested");
         service.readPermits.release(count);
         awaitEvent("took:" + count);
         assertEquals(Status.Code.OK, stream.awaitEnd().getCode());
         assertConnectionSurvived();
     }
 
-    // ---- storms
+    // ---- Mass cancellation
 
     @Test
     void connectionSurvivesManyCancelledCalls() throws Exception {
@@ -656,20 +666,20 @@ abstract class GrpcConformanceContract {
         assertConnectionSurvived();
     }
 
-    // ---- stop
+    // ---- Shutdown
 
     @Test
     void gracefulStopLetsActiveCallsComplete() throws Exception {
         var call = callAsync("gate");
         assertTrue(service.arrived.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
         server.stop(Duration.ofSeconds(30));
-        // The client learns it by GOAWAY: new calls go to a new connection, which is turned away.
+        // After GOAWAY, the client opens a new connection for new calls, which the server closes.
         Status status = Status.OK;
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-        // A connection that is cut just as a call is written shows as UNKNOWN in this client.
+        // This client reports UNKNOWN if the connection closes just as a call is being written.
         while (status.getCode() != Status.Code.UNAVAILABLE && System.nanoTime() < deadline) {
             try {
-                call("anybody there?");
+                call("probe");
             } catch (StatusRuntimeException e) {
                 status = e.getStatus();
             }
@@ -691,9 +701,9 @@ abstract class GrpcConformanceContract {
         assertFalse(stream.awaitEnd().isOk());
     }
 
-    // ---- helpers
+    // ---- Helpers
 
-    /** A bidirectional call whose messages are counted. */
+    /** A bidirectional call that counts its responses. */
     static final class BidiCall {
         final ClientCall<byte[], byte[]> call;
         private final Semaphore messages = new Semaphore(0);
@@ -728,7 +738,7 @@ abstract class GrpcConformanceContract {
         void awaitMessages(int count) throws InterruptedException {
             assertTrue(
                     messages.tryAcquire(count, WAIT_SECONDS, TimeUnit.SECONDS),
-                    () -> "messages that came: " + messages.availablePermits());
+                    () -> "messages received: " + messages.availablePermits());
         }
 
         Status awaitEnd() throws Exception {
@@ -736,7 +746,7 @@ abstract class GrpcConformanceContract {
         }
     }
 
-    /** A server-streaming call that reads only what is asked for. */
+    /** A server-streaming call that receives only the messages that the test requests. */
     static final class ManualFlowControlCall {
         final ClientCall<byte[], byte[]> call;
         final Semaphore messages = new Semaphore(0);

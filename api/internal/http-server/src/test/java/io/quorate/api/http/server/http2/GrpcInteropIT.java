@@ -19,12 +19,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Stream;
 
 /**
- * The cases of gRPC's interop catalogue (interop-test-descriptions.md), as grpc-java's own test
- * client plays them, with its service behind our mount.
+ * Runs gRPC's interoperability tests (interop-test-descriptions.md), with grpc-java's test client
+ * and test service, against our server.
  */
 @Timeout(120)
 final class GrpcInteropIT {
-    /** A case of the catalogue. */
+    /** One interoperability test case. */
     private interface InteropCase {
         void run(AbstractInteropTest client) throws Exception;
     }
@@ -104,8 +104,8 @@ final class GrpcInteropIT {
     }
 
     /**
-     * The case of a deadline wants the text of the client's own timer. A server that keeps
-     * deadlines too answers at the same moment, and which is first is luck.
+     * Retries the deadline test, which expects the message of the client's own timer. A server that
+     * also enforces deadlines responds at the same moment, so the two race.
      */
     private static void run(InteropCase test) throws Exception {
         for (int attempt = 1; ; attempt++) {
@@ -129,7 +129,7 @@ final class GrpcInteropIT {
         }
     }
 
-    /** The client, with nothing expected of a server in its own process. */
+    /** The test client, configured not to expect in-process server metrics. */
     private static final class Client extends AbstractInteropTest {
         @Override
         protected ManagedChannelBuilder<?> createChannelBuilder() {

@@ -52,7 +52,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/** gRPC and REST on one port, plain and over TLS (GS-03, GS-19). */
+/** Tests gRPC and plain HTTP on one port, with and without TLS. */
 @Timeout(240)
 final class GrpcSharedPortIT {
     private static final char[] PASSWORD = "not a secret".toCharArray();
@@ -69,7 +69,7 @@ final class GrpcSharedPortIT {
                 request);
     }
 
-    /** What GET /version answers over HTTP/1.1, head and body. */
+    /** Sends {@code GET /version} over HTTP/1.1, and returns the response head and body. */
     private static String http1(Socket socket, String extraHeaders) throws IOException {
         socket.setSoTimeout(20_000);
         String request = "GET /version HTTP/1.1\r\nHost: a\r\n" + extraHeaders + "\r\n";
@@ -87,7 +87,8 @@ final class GrpcSharedPortIT {
     }
 
     /**
-     * What GET /version answers over HTTP/2 by prior knowledge: SETTINGS ACKs seen, and the body.
+     * Sends {@code GET /version} over HTTP/2 with prior knowledge, and returns the number of
+     * SETTINGS ACKs and the body.
      */
     private static String http2(Socket socket) throws IOException {
         socket.setSoTimeout(20_000);
@@ -156,7 +157,7 @@ final class GrpcSharedPortIT {
             String upgrade =
                     "Connection: Upgrade, HTTP2-Settings\r\n"
                             + "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n";
-            // Which curl asks for; as by etcd, the connection stays what it is.
+            // curl requests this upgrade. As in etcd, the connection stays on HTTP/1.1.
             assertTrue(http1(upgrading, upgrade).startsWith("HTTP/1.1 200"));
             assertEquals("1 ack, " + VERSION, http2(priorKnowledge));
         }
@@ -195,7 +196,7 @@ final class GrpcSharedPortIT {
         }
     }
 
-    /** Browsers and Go's clients have all their requests on one connection. */
+    /** Browsers and Go clients multiplex all their requests on one connection. */
     @Test
     void routedRequestsAreServedOverHttp2(@TempDir Path dir) throws Exception {
         SSLContext context = context(KeyStore.getInstance(selfSigned(dir).toFile(), PASSWORD));
@@ -210,7 +211,7 @@ final class GrpcSharedPortIT {
             List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
             for (int i = 0; i < 50; i++) {
                 byte[] body = new byte[i * 10_000];
-                // Of every other one the length is known before its end only.
+                // Every second request has no Content-Length.
                 BodyPublisher publisher =
                         i % 2 == 0
                                 ? BodyPublishers.ofByteArray(body)
@@ -304,7 +305,7 @@ final class GrpcSharedPortIT {
                                     ? tls(context, server.port(), "h2")
                                     : new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 requestHugeResponse(socket.getOutputStream());
-                // From here on a write gets stuck in the socket, if it has not yet.
+                // From here on, a server write is or will be blocked on the socket.
                 assertTrue(flowing.await(30, TimeUnit.SECONDS));
                 server.endpoint().stop(Duration.ofMillis(100)).get(60, TimeUnit.SECONDS);
                 assertEquals(0, server.endpoint().connectionCount());
@@ -317,7 +318,10 @@ final class GrpcSharedPortIT {
         }
     }
 
-    /** Opens all windows and calls Stream for 64 MB. */
+    /**
+     * Opens the flow-control windows fully and requests a 64 MB stream, far more than the socket
+     * buffers hold.
+     */
     private static void requestHugeResponse(OutputStream out) throws IOException {
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         request.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));

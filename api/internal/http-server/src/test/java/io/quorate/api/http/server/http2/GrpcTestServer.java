@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** A Helidon WebServer on a free loopback port with gRPC services and a little REST. */
+/** A Helidon WebServer on an ephemeral loopback port, with gRPC services and two HTTP routes. */
 final class GrpcTestServer implements GrpcConformanceContract.Server {
     private final WebServer webServer;
     private final GrpcEndpoint endpoint;
@@ -37,7 +37,7 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
         this.webServer = config.build().start();
     }
 
-    /** Both versions of HTTP as {@link HttpListener} has them. */
+    /** Installs HTTP/1 and HTTP/2 in the same way as {@code HttpListener}. */
     private static GrpcEndpoint install(
             WebServerConfig.Builder config,
             List<ServerServiceDefinition> services,
@@ -49,7 +49,7 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
                 config, services, Optional.of(HttpHandler.NONE), settings, traffic);
     }
 
-    /** A server on a free port that answers two paths by HTTP. */
+    /** Returns a builder for a server on an ephemeral port with two HTTP routes. */
     static WebServerConfig.Builder webServerBuilder() {
         return WebServer.builder()
                 .host("127.0.0.1")
@@ -65,7 +65,7 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
                                 .post("/length", GrpcTestServer::length));
     }
 
-    /** The length of the body behind a star for each 10,000 bytes, in pieces. */
+    /** Streams one asterisk per 10,000 bytes of the request body, followed by the body's length. */
     private static void length(ServerRequest request, ServerResponse response) throws IOException {
         int length = request.content().inputStream().readAllBytes().length;
         try (OutputStream out = response.outputStream()) {

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/** All probes on grpc-java's own server: shows that the probes ask for what gRPC promises. */
+/**
+ * Runs the conformance tests against grpc-java's server, to show that they require only standard
+ * gRPC behavior.
+ */
 final class NettyGrpcConformanceIT extends GrpcConformanceContract {
     @Override
     Server start(ConformanceService service, GrpcServerSettings settings) throws IOException {

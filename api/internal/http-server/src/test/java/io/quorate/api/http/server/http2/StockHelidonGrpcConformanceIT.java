@@ -11,48 +11,51 @@ import java.lang.reflect.Method;
 import java.util.Map;
 
 /**
- * The probes on the stock mount. Those it fails are named with the defect that fails them (numbers
- * of docs/adr/0004) and skipped, because many of them fail by hanging; {@code
- * -Dquorate.grpc.stock=all} runs them too, say after an upgrade of Helidon.
+ * Runs the conformance tests against stock Helidon. Known failures are listed with their defect
+ * numbers from ADR 4, and are skipped because many of them hang. Run them with {@code
+ * -Dquorate.grpc.stock=all}, for example after upgrading Helidon.
  */
 @ExtendWith(StockHelidonGrpcConformanceIT.SkipKnownDefects.class)
 final class StockHelidonGrpcConformanceIT extends GrpcConformanceContract {
     private static final Map<String, String> KNOWN_FAILURES =
             Map.ofEntries(
                     Map.entry(
-                            "answersAreCompressedOnlyWhenTheHandlerAsks",
-                            "D14, compression is off there: on, every answer is compressed"),
-                    Map.entry("brokenHandlerAnswersUnknown", "D4, the client is left waiting"),
+                            "responsesAreCompressedOnlyOnHandlerRequest",
+                            "D14, compression is disabled, because enabling it compresses every"
+                                    + " response"),
                     Map.entry(
-                            "callsRejectedBeforeTheirRequestLeaveTheConnectionAlone",
+                            "handlerExceptionReturnsUnknown",
+                            "D4, the client never gets a response"),
+                    Map.entry(
+                            "connectionSurvivesCallsRejectedBeforeTheirRequest",
                             "D9, GOAWAY PROTOCOL_ERROR"),
                     Map.entry(
-                            "cancelledSlowReaderIsForgotten",
+                            "cancellingSlowReaderCancelsHandler",
                             "D6, isReady is always true and onReady comes before the handler"),
                     Map.entry(
                             "clientCancelReachesTheHandler", "D11, the Context is never cancelled"),
-                    Map.entry("clientMayLeaveWhileItsCallRuns", "D23, not in every run"),
-                    Map.entry("compressedBombIsRefused", "D14"),
+                    Map.entry("callCompletesAfterGracefulChannelShutdown", "D23, intermittent"),
+                    Map.entry("decompressionBombIsRejected", "D14"),
                     Map.entry("compressedRequestsAreRead", "D14"),
                     Map.entry("deadlineIsInTheContext", "D11"),
-                    Map.entry("fortyLargeAnswersAtOnceOverAndOver", "D1, not in every run"),
-                    Map.entry("handlerTakesOneMessageAtATime", "D15, D16"),
-                    Map.entry("hundredPutsAtOnceOverAndOver", "D2, not in every run"),
+                    Map.entry("sustainsConcurrentLargeResponses", "D1, intermittent"),
+                    Map.entry("handlerDemandAppliesBackpressure", "D15, D16"),
+                    Map.entry("sustainsConcurrentLargeRequests", "D2, intermittent"),
                     Map.entry("largerRequestIsResourceExhausted", "D10"),
                     Map.entry("lostConnectionCancelsItsCalls", "D3"),
-                    Map.entry("passedDeadlineCancelsTheHandler", "D11"),
-                    Map.entry("slowReaderHoldsUpOnlyItself", "D6"),
+                    Map.entry("expiredDeadlineCancelsHandler", "D11"),
+                    Map.entry("slowReaderBlocksOnlyItsOwnStream", "D6"),
                     Map.entry("statusMessageIsPercentEncoded", "D12"),
-                    Map.entry("stopCancelsWhatOutlivesTheGrace", "D8"),
-                    Map.entry("stopLetsOpenCallsEnd", "D8"),
-                    Map.entry("unknownMethodsAreUnimplemented", "D9, not in every run"));
+                    Map.entry("gracefulStopCancelsCallsAfterGracePeriod", "D8"),
+                    Map.entry("gracefulStopLetsActiveCallsComplete", "D8"),
+                    Map.entry("unknownMethodsAreUnimplemented", "D9, intermittent"));
 
     @Override
     Server start(ConformanceService service, GrpcServerSettings settings) {
         return new StockHelidonServer(service.definition(), settings);
     }
 
-    /** Skips what is known to fail, with the reason. */
+    /** Skips the known failures and reports the defect. */
     static final class SkipKnownDefects implements ExecutionCondition {
         @Override
         public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {

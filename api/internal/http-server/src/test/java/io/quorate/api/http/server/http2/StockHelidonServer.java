@@ -10,9 +10,9 @@ import io.quorate.api.http.grpc.server.GrpcServerSettings;
 
 import java.time.Duration;
 
-/** The same services behind {@code helidon-webserver-grpc} as it comes (docs/adr/0004). */
+/** Serves the same services with unmodified {@code helidon-webserver-grpc} (see ADR 4). */
 final class StockHelidonServer implements GrpcConformanceContract.Server {
-    /** Its idle rule counts HEADERS and DATA only and would end quiet watches. */
+    /** Helidon's idle detection counts only HEADERS and DATA, and would close quiet watches. */
     private static final Duration NEVER = Duration.ofDays(3650);
 
     private final WebServer webServer;
@@ -41,7 +41,7 @@ final class StockHelidonServer implements GrpcConformanceContract.Server {
         return webServer.port();
     }
 
-    /** It knows no graceful stop. */
+    /** Does nothing, because Helidon has no graceful shutdown for gRPC. */
     @Override
     public void stop(Duration grace) {}
 

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which branches of a prefix the newest changes went to. The store keeps its rows in the order of
- * their revisions, so they are read backwards, and nothing is counted while nobody asks.
+ * Finds the children of a prefix that received the most recent writes. Scans the revision-ordered
+ * store backwards on demand, so the write path keeps no counters.
  */
 public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
     private static final int MAX_CHANGES = 10_000;
@@ -40,7 +40,7 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
         KeySpan span = KeySpan.prefix(prefix);
         QueryBudget budget = context.budget();
         Map<KeyTreeNode, PrefixStats.Entry> stats = new TreeMap<>(KeyTreeNode.ORDER);
-        // What a compaction has left is no record of what happened.
+        // Versions that survived a compaction are not a record of write activity.
         byte[] oldest = KeyRecords.revisionKey(state.compactRevision() + 1);
         try (ReadView view = state.view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, oldest, null, true)) {

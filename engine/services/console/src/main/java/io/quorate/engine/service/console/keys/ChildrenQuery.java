@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A page of the tree. A folder is counted and stepped over by the index, so a row costs O(log n)
- * whatever lies below it, and no value is read.
+ * Lists one page of the children of a prefix. Folders are counted and skipped through the index, so
+ * each row costs O(log n) regardless of its size, and no values are read.
  */
 public record ChildrenQuery(StateMachine state) implements QueryHandler {
     static final int PAGE_SIZE = 100;
@@ -20,7 +20,9 @@ public record ChildrenQuery(StateMachine state) implements QueryHandler {
     record Child(byte[] key, boolean folder, int keys) {}
 
     /**
-     * @param next where the next page begins
+     * One page of children.
+     *
+     * @param next the first key of the next page
      */
     record Page(List<Child> rows, Optional<byte[]> next) {}
 

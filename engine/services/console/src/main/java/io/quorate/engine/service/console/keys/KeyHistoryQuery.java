@@ -10,17 +10,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The changes of a key, newest first and across its deletions. Pages get values by the v3 API. */
+/**
+ * Lists the changes of a key, newest first and across deletions. The console fetches the values
+ * through the v3 API.
+ */
 public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
     static final int PAGE_SIZE = 50;
 
     /**
-     * @param readAt a revision at which a range finds it; its own may be compacted
+     * One change.
+     *
+     * @param readAt a revision at which a range request returns this version; its own revision may
+     *     be compacted
      */
     record Change(long revision, long readAt, boolean created, boolean deleted) {}
 
     /**
-     * @param next the revision that the next page begins with
+     * One page of changes.
+     *
+     * @param next the revision at which the next page starts
      */
     record Page(List<Change> rows, Optional<Long> next, long compacted, boolean writable) {}
 

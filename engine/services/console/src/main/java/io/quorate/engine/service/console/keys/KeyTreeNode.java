@@ -6,14 +6,17 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * What stands directly below a prefix: a key, or a folder, which is a longer prefix that ends in a
- * slash. Branches are told apart by {@link #ORDER}, not by {@code equals}.
+ * A direct child of a prefix in the key tree: either a key or a folder, which is a longer prefix
+ * that ends in a slash. Compare instances with {@link #ORDER}, not {@code equals}.
  */
 record KeyTreeNode(byte[] key, boolean folder) {
     static final Comparator<KeyTreeNode> ORDER =
             Comparator.comparing(KeyTreeNode::key, Arrays::compareUnsigned);
 
-    /** The branch of a prefix that leads to a key. A slash in front of a key makes no folder. */
+    /**
+     * Returns the child of {@code prefix} that contains {@code key}. A leading slash does not form
+     * a folder.
+     */
     static KeyTreeNode childOf(byte[] key, byte[] prefix) {
         for (int i = Math.max(1, prefix.length); i < key.length; i++) {
             if (key[i] == '/') return new KeyTreeNode(Arrays.copyOf(key, i + 1), true);

@@ -15,8 +15,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Which branches of a prefix are large. Their keys are counted exactly, by the index. Their bytes
- * are estimated from a sample, so the cost does not grow with the number of keys.
+ * Finds the largest children of a prefix. Key counts are exact and come from the index. Sizes are
+ * estimated by sampling, so the cost does not grow with the number of keys.
  */
 public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
     private static final int PROBES = 100;
@@ -36,7 +36,10 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
         return new PrefixStats(rows, keys.count(KeySpan.prefix(context.arguments().key())));
     }
 
-    /** The first page of them, and every folder with a hundredth of the keys; the fullest first. */
+    /**
+     * Returns the first page of children plus every folder with at least 1% of the keys, largest
+     * first.
+     */
     private static List<KeyTreeNode> candidates(VisibleKeys keys, QueryContext context) {
         Map<KeyTreeNode, Integer> counts = new TreeMap<>(KeyTreeNode.ORDER);
         for (ChildrenQuery.Child child : ChildrenQuery.page(keys, context).rows()) {
@@ -57,8 +60,8 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
     }
 
     /**
-     * Takes a key of each stretch of the branch. The place in the stretch is left to chance, since
-     * keys often come in a rhythm: a large one, a small one.
+     * Estimates the size of a child by stratified sampling. The position within each stratum is
+     * random, because large and small values often alternate.
      */
     private static PrefixStats.Entry estimateSize(
             KeyTreeNode child, VisibleKeys keys, QueryBudget budget) {

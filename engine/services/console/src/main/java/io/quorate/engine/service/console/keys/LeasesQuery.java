@@ -13,22 +13,27 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A page of leases with their clocks, which the leader is asked for. A user sees a lease if it may
- * read all of its keys, as with etcd's API (LE-14); root alone sees those without keys.
+ * Lists one page of leases with their TTLs, which are fetched from the leader. As in etcd's API, a
+ * user sees a lease only with read permission for all of its keys. Only root sees leases without
+ * keys.
  */
 public record LeasesQuery(Node node) implements QueryHandler {
     private static final int PAGE_SIZE = 25;
     private static final int MAX_LISTED_KEYS = 3;
 
     /**
-     * @param id in hex
-     * @param granted seconds
-     * @param left seconds
+     * One lease.
+     *
+     * @param id the hexadecimal lease ID
+     * @param granted the granted TTL in seconds
+     * @param left the remaining TTL in seconds
      */
     record Row(String id, long granted, long left, int keys, List<byte[]> firstKeys) {}
 
     /**
-     * @param next the place in the list where the next page begins
+     * One page of leases.
+     *
+     * @param next the offset of the next page
      */
     record Page(List<Row> rows, Optional<Integer> next) {}
 
@@ -64,7 +69,10 @@ public record LeasesQuery(Node node) implements QueryHandler {
                 Optional.of(position).filter(next -> next < ids.length));
     }
 
-    /** The row is empty for a lease that has ended meanwhile. */
+    /**
+     * Fetches the TTL of a lease. The result is empty if the lease has expired or been revoked in
+     * the meantime.
+     */
     private CompletableFuture<Optional<Row>> fetchTtl(VisibleLease lease) {
         return node.leaseTimeToLive(lease.id).thenApply(time -> time.map(ttl -> row(lease, ttl)));
     }

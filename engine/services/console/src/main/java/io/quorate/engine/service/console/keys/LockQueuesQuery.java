@@ -18,9 +18,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Locks and elections. Both are keys {@code NAME/LEASE}, whether the server or a client's library
- * has made them, and the key that was created first holds. A queue is told only when all of it was
- * seen, since a part of it could name the wrong holder.
+ * Lists locks and elections. Both consist of keys named {@code NAME/LEASE}, whether created by the
+ * server or by a client library, and the key with the lowest create revision is the holder. A queue
+ * is reported only if it was scanned completely, because a partial scan could name the wrong
+ * holder.
  */
 public record LockQueuesQuery(StateMachine state) implements QueryHandler {
     private static final int MAX_QUEUES = 100;
@@ -28,13 +29,17 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
     private static final int MAX_VALUE_BYTES = 100;
 
     /**
-     * @param lease in hex
-     * @param value its first bytes; candidates of an election have one
+     * A holder or waiter.
+     *
+     * @param lease the hexadecimal lease ID
+     * @param value a prefix of the value, which election candidates set
      */
     record Waiter(byte[] key, String lease, long since, byte[] value) {}
 
     /**
-     * @param first the holder, then those that are next
+     * One lock or election.
+     *
+     * @param first the holder, followed by the next waiters
      */
     record Queue(byte[] key, int length, List<Waiter> first) {}
 

@@ -3,15 +3,18 @@ package io.quorate.engine.service.console.keys;
 import java.util.List;
 
 /**
- * The branches of a prefix with their weights.
+ * Statistics for the children of a prefix.
  *
- * @param total of keys or changes below the prefix, with those that are in no row
+ * @param total the number of keys or changes under the prefix, including those not covered by
+ *     {@code rows}
  */
 record PrefixStats(List<Entry> rows, long total) {
     /**
-     * @param count of keys or of changes
-     * @param bytes of their names and values
-     * @param estimated whether the bytes come from a sample
+     * Statistics for one child.
+     *
+     * @param count the number of keys or changes
+     * @param bytes the total size of their keys and values
+     * @param estimated whether {@code bytes} is extrapolated from a sample
      */
     record Entry(byte[] key, boolean folder, long count, long bytes, boolean estimated) {}
 }

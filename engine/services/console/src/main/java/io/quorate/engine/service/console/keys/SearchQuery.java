@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds keys by a part of their name or value. Deleted keys are found by name until they are
- * compacted, which is the way to their history.
+ * Searches keys and, optionally, values for a substring. Deleted keys match by name until they are
+ * compacted, which lets users reach their history.
  */
 public record SearchQuery(StateMachine state) implements QueryHandler {
     static final int PAGE_SIZE = 100;
@@ -24,13 +24,17 @@ public record SearchQuery(StateMachine state) implements QueryHandler {
     private static final int EXCERPT_BYTES_AFTER = 80;
 
     /**
-     * @param excerpt of the value around what was found; empty when the name has it
+     * One match.
+     *
+     * @param excerpt the part of the value around the match; empty if the key matched
      */
     record Hit(byte[] key, boolean deleted, Optional<byte[]> excerpt) {}
 
     /**
-     * @param next where the search is to go on
-     * @param left of the {@code total} of keys, those that are not searched yet
+     * One page of matches.
+     *
+     * @param next the key at which to resume the search
+     * @param left how many of the {@code total} keys have not been searched yet
      */
     record Page(List<Hit> rows, Optional<byte[]> next, int left, int total) {}
 
@@ -38,7 +42,7 @@ public record SearchQuery(StateMachine state) implements QueryHandler {
     public Page execute(QueryContext context) {
         QueryArguments arguments = context.arguments();
         byte[] text = arguments.bytes("text");
-        if (text.length == 0) throw new ConsoleException(400, "say in \"text\" what to search for");
+        if (text.length == 0) throw new ConsoleException(400, "\"text\" must not be empty");
         KeySpan range = KeySpan.prefix(arguments.key());
         return VisibleKeys.read(
                 state,

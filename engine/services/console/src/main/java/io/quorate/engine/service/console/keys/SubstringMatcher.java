@@ -1,17 +1,21 @@
 package io.quorate.engine.service.console.keys;
 
 /**
- * Bytes to look for, without regard to the case of ASCII letters. The search is Knuth, Morris and
- * Pratt's, so no choice of text and value makes one step of a question long.
+ * ASCII case-insensitive substring search. Uses the Knuth-Morris-Pratt algorithm, so the time is
+ * linear for any pattern and value.
  */
 final class SubstringMatcher {
     private final byte[] pattern;
 
-    /** For each length of a match, the length that is left of it when the next byte differs. */
+    /**
+     * The KMP failure function: for each match length, the length to fall back to on a mismatch.
+     */
     private final int[] fallback;
 
     /**
-     * @param text not empty
+     * Creates a matcher.
+     *
+     * @param text the non-empty pattern
      */
     SubstringMatcher(byte[] text) {
         this.pattern = new byte[text.length];
@@ -20,7 +24,7 @@ final class SubstringMatcher {
         for (int i = 1; i < pattern.length; i++) fallback[i + 1] = extend(fallback[i], pattern[i]);
     }
 
-    /** Where it first stands; -1 for nowhere. */
+    /** Returns the index of the first match, or -1. */
     int indexIn(byte[] data) {
         int matched = 0;
         for (int i = 0; i < data.length; i++) {

@@ -13,11 +13,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The index as one user sees it. Keys that the user may not read are neither named nor counted, and
- * they cost no time.
+ * A view of the key index restricted to what one user may read. Other keys are not returned, not
+ * counted and not scanned.
  */
 record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
-    /** Answers from one revision; see {@link StateMachine#scan}. */
+    /** Runs a query at a single revision; see {@link StateMachine#scan}. */
     static <T> T read(StateMachine state, QueryContext context, Function<VisibleKeys, T> query) {
         return state.scan(scan -> query.apply(new VisibleKeys(scan, context.viewer())));
     }
@@ -26,7 +26,7 @@ record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
         return readableParts(span).stream().mapToInt(scan::count).sum();
     }
 
-    /** A live key by its place in a span; empty behind the last. */
+    /** Returns the live key at a zero-based position in a range, or empty past the end. */
     Optional<KeyScan.Version> at(KeySpan span, int position) {
         for (KeySpan part : readableParts(span)) {
             int count = scan.count(part);
@@ -36,7 +36,7 @@ record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
         return Optional.empty();
     }
 
-    /** Visits as {@link KeyScan#ascend} does. */
+    /** Visits keys like {@link KeyScan#ascend}. */
     boolean ascend(KeySpan span, Predicate<KeyScan.Version> visitor) {
         for (KeySpan part : readableParts(span)) {
             if (!scan.ascend(part, visitor)) return false;

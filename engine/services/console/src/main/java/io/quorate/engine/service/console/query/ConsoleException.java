@@ -6,11 +6,14 @@ import io.quorate.engine.state.model.EtcdError;
 
 import java.util.Map;
 
-/** A request that is answered with an error. It is no fault, so it carries no stack. */
+/**
+ * A request failure that is reported to the browser as an HTTP error. Expected, so it has no stack
+ * trace.
+ */
 public final class ConsoleException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** Of HTTP. */
+    /** The HTTP status code. */
     public final int status;
 
     public ConsoleException(int status, String message) {
@@ -19,7 +22,7 @@ public final class ConsoleException extends RuntimeException {
     }
 
     public static ConsoleException notFound() {
-        return new ConsoleException(404, "the console has no such page; begin at /console");
+        return new ConsoleException(404, "page not found; the console is at /console");
     }
 
     public static ConsoleException of(EtcdError error) {

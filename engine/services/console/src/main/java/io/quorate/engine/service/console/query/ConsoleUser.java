@@ -6,13 +6,13 @@ import io.quorate.engine.state.model.KeySpan;
 
 import java.util.List;
 
-/** The user that asks, with the users and roles of that moment. */
+/** The user who issued a query, with a snapshot of the users and roles. */
 public record ConsoleUser(Caller caller, AuthState auth, List<KeySpan> readable) {
     public ConsoleUser(Caller caller, AuthState auth) {
         this(caller, auth, auth.readableSpans(caller));
     }
 
-    /** Everybody is root while auth is off. */
+    /** Returns whether the user has the root role. Always true while auth is disabled. */
     public boolean isRoot() {
         return auth.isUnrestricted(caller);
     }
@@ -30,8 +30,9 @@ public record ConsoleUser(Caller caller, AuthState auth, List<KeySpan> readable)
     }
 
     /**
-     * Whether the id of a lease with these keys may be told. A user learns ids from the keys that
-     * it reads. A lease without keys could be anybody's, and its id is enough to revoke it.
+     * Returns whether the user may see the ID of a lease with these keys. Reading a key already
+     * reveals its lease ID. A lease without keys could belong to anyone, and its ID suffices to
+     * revoke it.
      */
     public boolean canSeeLease(List<byte[]> keys) {
         return keys.isEmpty() ? isRoot() : keys.stream().allMatch(this::canRead);

@@ -9,7 +9,10 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 
-/** Answers as JSON: a record is an object, bytes are base64, and what is empty is null. */
+/**
+ * Encodes query results as JSON: records as objects, byte arrays as base64, and empty optionals as
+ * null.
+ */
 public final class JsonEncoder {
     public static final HeaderFields CONTENT_TYPE =
             HeaderFields.of("Content-Type", "application/json");
@@ -51,7 +54,9 @@ public final class JsonEncoder {
                 json.endObject();
             }
             case Record record -> object(record);
-            default -> throw new IllegalArgumentException("no JSON for " + value.getClass());
+            default ->
+                    throw new IllegalArgumentException(
+                            "cannot encode " + value.getClass() + " as JSON");
         }
     }
 
@@ -59,10 +64,13 @@ public final class JsonEncoder {
         json.beginObject();
         try {
             for (RecordComponent component : COMPONENTS.get(record.getClass())) {
-                field(component.getName(), component.getAccessor().invoke(record));
+                var accessor = component.getAccessor();
+                accessor.setAccessible(true);
+                field(component.getName(), accessor.invoke(record));
             }
         } catch (ReflectiveOperationException e) {
-            throw new IllegalArgumentException("no JSON for " + record.getClass(), e);
+            throw new IllegalArgumentException(
+                    "cannot encode " + record.getClass() + " as JSON", e);
         }
         json.endObject();
     }

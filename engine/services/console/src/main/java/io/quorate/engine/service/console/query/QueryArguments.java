@@ -7,8 +7,8 @@ import java.util.Base64;
 import java.util.Map;
 
 /**
- * The JSON object of a question. What is absent is empty; what is malformed is a {@link
- * ConsoleException}.
+ * The JSON arguments of a query. Missing fields have empty or zero values; malformed ones cause a
+ * {@link ConsoleException}.
  */
 public record QueryArguments(Map<?, ?> fields) {
     public static QueryArguments parse(String json) {
@@ -17,17 +17,17 @@ public record QueryArguments(Map<?, ?> fields) {
                 return new QueryArguments(fields);
             }
         } catch (IllegalArgumentException e) {
-            throw new ConsoleException(400, "a question must be JSON: " + e.getMessage());
+            throw new ConsoleException(400, "request body must be JSON: " + e.getMessage());
         }
-        throw new ConsoleException(400, "a question must be a JSON object");
+        throw new ConsoleException(400, "request body must be a JSON object");
     }
 
-    /** The key, or the prefix, that the question is about. */
+    /** Returns the key or prefix that the query refers to. */
     public byte[] key() {
         return bytes("key");
     }
 
-    /** The keys with that prefix, from where an earlier answer has stopped. */
+    /** Returns the keys under the prefix, starting where the previous page ended. */
     public KeySpan remainingRange() {
         return KeySpan.prefix(key())
                 .intersect(new KeySpan(bytes("from"), null))
@@ -43,7 +43,7 @@ public record QueryArguments(Map<?, ?> fields) {
     }
 
     public String text(String name) {
-        return get(name, String.class, "", "a text");
+        return get(name, String.class, "", "a string");
     }
 
     public long number(String name) {

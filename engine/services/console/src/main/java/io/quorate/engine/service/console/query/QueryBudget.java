@@ -4,8 +4,9 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /**
- * What one question may cost. A heavy one asks {@link #tryStep} before each step; when that says
- * no, it answers with what it has and says so. Used by one thread.
+ * Limits the processing time, bytes read and response size of one query. An expensive query calls
+ * {@link #tryStep} before each step; when that returns false, it returns a partial result and marks
+ * it as such. Not thread-safe.
  */
 public final class QueryBudget implements AutoCloseable {
     public static final long SLICE_NANOS = 500_000;
@@ -24,14 +25,19 @@ public final class QueryBudget implements AutoCloseable {
     private long responseBytes;
 
     /**
-     * @param cancelled whether the page has given the question up
+     * Creates a budget.
+     *
+     * @param cancelled whether the browser has abandoned the request
      */
     public QueryBudget(QueryThrottle throttle, BooleanSupplier cancelled) {
         this.throttle = throttle;
         this.cancelled = cancelled;
     }
 
-    /** Waits for a turn in the lane, where one is due. The first step is always allowed. */
+    /**
+     * Returns whether the query may take another step, waiting for its next time slice if
+     * necessary. The first step is always allowed.
+     */
     public boolean tryStep() {
         if (!admitted) {
             throttle.enter();
@@ -48,7 +54,7 @@ public final class QueryBudget implements AutoCloseable {
         return !timeExhausted;
     }
 
-    /** Whether a limit is reached, or nobody waits for the answer any more. */
+    /** Returns whether a limit has been reached or the request was cancelled. */
     public boolean isExhausted() {
         return timeExhausted
                 || readBytes >= MAX_READ_BYTES
@@ -56,19 +62,19 @@ public final class QueryBudget implements AutoCloseable {
                 || cancelled.getAsBoolean();
     }
 
-    /** Counts bytes that were read from the store, and gives them back. */
+    /** Charges bytes read from the store to the budget, and returns them. */
     public byte[] countRead(byte[] bytes) {
         readBytes += bytes.length;
         return bytes;
     }
 
-    /** Counts bytes that go into the answer, and gives them back. */
+    /** Charges bytes added to the response to the budget, and returns them. */
     public byte[] countResponse(byte[] bytes) {
         responseBytes += bytes.length;
         return bytes;
     }
 
-    /** Leaves the lane. A question does so early before it waits for another member. */
+    /** Leaves the throttle. A query calls this early before it waits for another member. */
     @Override
     public void close() {
         if (admitted) throttle.leave();

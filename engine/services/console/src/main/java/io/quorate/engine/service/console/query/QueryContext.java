@@ -1,4 +1,4 @@
 package io.quorate.engine.service.console.query;
 
-/** One asking of a {@link QueryHandler}: about what, for which user, and at what cost. */
+/** The arguments, user and budget of one invocation of a {@link QueryHandler}. */
 public record QueryContext(QueryArguments arguments, ConsoleUser viewer, QueryBudget budget) {}

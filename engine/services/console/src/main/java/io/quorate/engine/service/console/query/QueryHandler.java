@@ -1,11 +1,12 @@
 package io.quorate.engine.service.console.query;
 
-/** Something that the pages ask and etcd's API cannot answer. It only reads. Thread-safe. */
+/** A read-only console query that etcd's API cannot serve. Implementations must be thread-safe. */
 public interface QueryHandler {
     /**
-     * Answers from this member's own state, in a thread that may wait.
+     * Executes the query against this member's local state. May block.
      *
-     * @return what {@link JsonEncoder} can write, and no more than the viewer may know
+     * @return a value that {@link JsonEncoder} can encode, containing only what the user is
+     *     permitted to see
      */
     Object execute(QueryContext context);
 }

@@ -6,15 +6,15 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Where heavy questions work: one at a time, in turns. After each turn the lane stays shut for
- * three times as long, so all consoles together take a quarter of one processor. Turns are measured
- * by the clock: on a busy member they get less done, and the rests grow. Thread-safe.
+ * Runs expensive console queries one at a time, in time slices. Each slice is followed by a pause
+ * three times as long, so all console users together use at most a quarter of one CPU. Slices are
+ * measured in elapsed time, so on a busy member they do less work and the pauses grow. Thread-safe.
  */
 public final class QueryThrottle {
     static final int MAX_QUERIES = 32;
     private static final int PAUSE_RATIO = 3;
 
-    /** A turn that took very long was held up; it did not work for all that time. */
+    /** Caps the pause: a very long slice was mostly stalled, not working. */
     private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
     private final Semaphore admissions = new Semaphore(MAX_QUERIES);
@@ -22,7 +22,7 @@ public final class QueryThrottle {
     private final LongSupplier nanoTime;
     private final LongConsumer parkNanos;
 
-    // Guarded by the turn.
+    // Guarded by sliceLock.
     private long sliceStartNanos;
     private long pausedUntilNanos;
 
@@ -37,23 +37,23 @@ public final class QueryThrottle {
     }
 
     /**
-     * Waits for the first turn.
+     * Waits for the first slice.
      *
-     * @throws ConsoleException when too many wait already
+     * @throws ConsoleException if too many queries are already waiting
      */
     void enter() {
         if (!admissions.tryAcquire()) {
-            throw new ConsoleException(429, "the console is busy; ask again soon");
+            throw new ConsoleException(429, "the console is busy; try again shortly");
         }
         beginSlice();
     }
 
-    /** How long the current turn has lasted. */
+    /** Returns the elapsed time of the current slice. */
     long sliceNanos() {
         return now() - sliceStartNanos;
     }
 
-    /** Lets the others go first. */
+    /** Ends the current slice and waits for the next, behind other queries. */
     void yieldSlice() {
         endSlice();
         beginSlice();

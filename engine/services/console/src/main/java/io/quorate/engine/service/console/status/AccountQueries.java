@@ -8,12 +8,14 @@ import io.quorate.engine.state.model.Permission;
 import java.util.List;
 import java.util.Optional;
 
-/** Questions about users and roles. Root may ask about all users, any other about itself. */
+/** Queries about users and roles. Root can inspect all users; other users only themselves. */
 public final class AccountQueries {
     private AccountQueries() {}
 
     /**
-     * @param readable the keys that the user may read
+     * The current user.
+     *
+     * @param readable the key ranges that the user may read
      */
     public record Session(boolean auth, String user, boolean root, List<Span> readable) {}
 
@@ -25,7 +27,7 @@ public final class AccountQueries {
 
     public record Listing(List<User> users, List<Role> roles) {}
 
-    /** The roles by which a user may read and write a key. */
+    /** The roles that grant a user read and write access to a key. */
     public record KeyAccess(List<String> read, List<String> write) {}
 
     public static Session session(QueryContext context) {

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cluster as this member finds it. Ids are in hex.
+ * The state of the cluster as seen by this member. IDs are hexadecimal.
  *
- * @param compacted the last compacted revision; -1 for none
- * @param alarms their types
+ * @param compacted the compact revision; -1 if there has been no compaction
+ * @param alarms the types of the active alarms
  */
 public record ClusterStatus(
         String id,
@@ -18,16 +18,19 @@ public record ClusterStatus(
         List<String> alarms,
         List<Peer> members) {
     /**
-     * The space of this member, in bytes.
+     * The disk usage of this member, in bytes.
      *
-     * @param quota negative for none
-     * @param free on the file system of the data directory
+     * @param quota negative if there is no quota
+     * @param free the free space on the file system of the data directory
      */
     public record Disk(long bytes, long inUse, long quota, long free) {}
 
     /**
-     * @param name empty until it has started
-     * @param progress empty when it does not answer, or is an etcd
+     * A cluster member.
+     *
+     * @param name empty until the member has started
+     * @param answers whether the member is reachable
+     * @param progress empty if the member is unreachable or runs etcd
      */
     public record Peer(
             String id,
@@ -41,8 +44,11 @@ public record ClusterStatus(
             Optional<Progress> progress) {}
 
     /**
-     * @param lag committed entries that it has not applied
-     * @param clockMillis by which its clock is ahead of this member's at least; negative for behind
+     * The replication progress of a member.
+     *
+     * @param lag the number of committed entries that it has not applied
+     * @param clockMillis a lower bound on how far its clock is ahead of this member's; negative if
+     *     it is behind
      */
     public record Progress(long term, long lag, long bytes, long clockMillis) {}
 }

@@ -21,8 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 
 /**
- * Takes pictures of the cluster. The other members are asked at their peer addresses, at most once
- * a second however many people look. Thread-safe.
+ * Collects the cluster status. Polls the other members on their peer URLs at most once per second,
+ * regardless of the number of console users. Thread-safe.
  */
 public final class ClusterStatusCollector {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -127,7 +127,10 @@ public final class ClusterStatusCollector {
         return Optional.empty();
     }
 
-    /** An etcd in the cluster does not tell its progress, and must not be taken for lost. */
+    /**
+     * Probes {@code /version}, because an etcd member has no progress endpoint and must not be
+     * reported as unreachable.
+     */
     private boolean isReachable(String url) {
         try {
             node.getFromPeer(url, "/version", TIMEOUT);
@@ -137,7 +140,7 @@ public final class ClusterStatusCollector {
         }
     }
 
-    /** Lag and clock are lower bounds: the time that the request takes is not held against it. */
+    /** Polls one peer. Lag and clock skew are lower bounds that exclude the round-trip time. */
     private PeerResponse poll(String url) throws IOException {
         long committed = node.committedIndex();
         long before = clock.millis();

@@ -5,10 +5,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Something that is not well, and what to do next.
+ * A health problem and its remediation.
  *
- * @param grave whether clients are refused because of it
- * @param command for a shell; what a member has said about itself is never a part of it
+ * @param grave whether the problem causes client requests to be rejected
+ * @param what a description of the problem
+ * @param next the recommended action
+ * @param command a shell command; never contains text supplied by a member
  */
 public record HealthWarning(boolean grave, String what, String next, String command) {
     private static final long MAX_LAG_ENTRIES = 1000;
@@ -18,7 +20,7 @@ public record HealthWarning(boolean grave, String what, String next, String comm
     private static final String STATUS_COMMAND = "etcdctl endpoint status --cluster -w table";
     private static final String DEFRAG_COMMAND = "etcdctl defrag --cluster";
 
-    /** All that is not well, the grave first. */
+    /** Returns all current problems, the critical ones first. */
     static List<HealthWarning> evaluate(ClusterStatus status) {
         List<HealthWarning> warnings = new ArrayList<>();
         if (status.members().stream().noneMatch(ClusterStatus.Peer::leader)) {
@@ -26,9 +28,9 @@ public record HealthWarning(boolean grave, String what, String next, String comm
                     new HealthWarning(
                             true,
                             "This member has no leader.",
-                            "It takes no writes until a majority reach each other. Start the"
-                                    + " members that are down, and check the network between the peer"
-                                    + " URLs. Ask each for its view:",
+                            "It cannot accept writes until a quorum of members is connected. Start"
+                                    + " the members that are down and check the network between the"
+                                    + " peer URLs. Check the status of each member:",
                             "etcdctl endpoint status -w table"));
         }
         for (String alarm : status.alarms()) warnings.add(forAlarm(alarm, status));
@@ -44,20 +46,21 @@ public record HealthWarning(boolean grave, String what, String next, String comm
             case "NOSPACE" ->
                     new HealthWarning(
                             true,
-                            "The alarm NOSPACE is raised: puts are refused.",
-                            "Delete what is not needed, drop the history, then clear the alarm.",
+                            "The NOSPACE alarm is active: writes are rejected.",
+                            "Delete unneeded keys, compact and defragment, then disarm the alarm.",
                             reclaimSpaceCommand(status) + " && etcdctl alarm disarm");
             case "CORRUPT" ->
                     new HealthWarning(
                             true,
-                            "The alarm CORRUPT is raised: members differ.",
-                            "Find the member whose hash differs, replace it, then clear the alarm.",
+                            "The CORRUPT alarm is active: the members' data is inconsistent.",
+                            "Find the member whose hash differs, replace it, then disarm the"
+                                    + " alarm.",
                             "etcdctl endpoint hashkv --cluster -w table");
             default ->
                     new HealthWarning(
                             true,
-                            "The alarm " + alarm + " is raised.",
-                            "Read the log of the member that has raised it.",
+                            "The " + alarm + " alarm is active.",
+                            "Check the log of the member that raised it.",
                             "etcdctl alarm list");
         };
     }
@@ -66,20 +69,20 @@ public record HealthWarning(boolean grave, String what, String next, String comm
         ClusterStatus.Disk disk = status.disk();
         if (disk.free() < LOW_SPACE_BYTES) {
             return warning(
-                    "The disk of this member has " + (disk.free() >> 20) + " MiB left.",
-                    "Make room on the file system of its data directory.",
+                    "This member has only " + (disk.free() >> 20) + " MiB of free disk space.",
+                    "Free up space on the file system of its data directory.",
                     "df -h");
         }
         if (disk.quota() > 0 && disk.bytes() > MAX_QUOTA_USAGE * disk.quota()) {
             return warning(
-                    "The data takes " + 100 * disk.bytes() / disk.quota() + "% of the quota.",
-                    "Drop the history, or raise --quota-backend-bytes.",
+                    "The database uses " + 100 * disk.bytes() / disk.quota() + "% of the quota.",
+                    "Compact and defragment, or raise --quota-backend-bytes.",
                     reclaimSpaceCommand(status));
         }
         if (disk.bytes() - disk.inUse() > Math.max(LOW_SPACE_BYTES, disk.inUse())) {
             return warning(
-                    "More than half of this member's files is unused.",
-                    "Give the space back.",
+                    "More than half of this member's database size is unused.",
+                    "Defragment to reclaim the space.",
                     DEFRAG_COMMAND);
         }
         return Optional.empty();
@@ -90,15 +93,15 @@ public record HealthWarning(boolean grave, String what, String next, String comm
         String removeCommand = "etcdctl member remove " + member.id();
         if (member.name().isEmpty()) {
             return warning(
-                    name + " was added and has not started.",
-                    "Start it with --initial-cluster-state=existing. If it was a mistake:",
+                    name + " was added but has not started.",
+                    "Start it with --initial-cluster-state=existing. If it was added by mistake:",
                     removeCommand);
         }
         if (!member.answers()) {
             return warning(
-                    name + " does not answer.",
+                    name + " is unreachable.",
                     "Start it, or check the network to its peer URL."
-                            + " If it is lost for good, and a majority runs:",
+                            + " If it is permanently lost and the cluster has a quorum:",
                     removeCommand);
         }
         if (member.progress().isEmpty()) return Optional.empty();
@@ -106,22 +109,19 @@ public record HealthWarning(boolean grave, String what, String next, String comm
         if (progress.lag() > MAX_LAG_ENTRIES) {
             return warning(
                     name + " is " + progress.lag() + " entries behind.",
-                    "If the number does not fall, look at its disk and its network.",
+                    "If the lag does not decrease, check its disk and network.",
                     STATUS_COMMAND);
         }
         if (Math.abs(progress.clockMillis()) > MAX_CLOCK_SKEW_MILLIS) {
             return warning(
-                    name
-                            + " has a clock that differs by "
-                            + Math.abs(progress.clockMillis())
-                            + " ms.",
-                    "Certificates and tokens end by the clock. Check it on both machines.",
+                    name + " has a clock skew of " + Math.abs(progress.clockMillis()) + " ms.",
+                    "Certificate and token expiry depend on the clock. Check it on both hosts.",
                     "timedatectl status");
         }
         if (!member.learner()) return Optional.empty();
         return warning(
                 name + " is a learner that has caught up.",
-                "Give it its vote.",
+                "Promote it to a voting member.",
                 "etcdctl member promote " + member.id());
     }
 

@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** Metrics in Prometheus' text. The page makes rates of them, so the member keeps no past. */
+/**
+ * Returns metrics in the Prometheus text format. The browser computes rates, so the member keeps no
+ * history.
+ */
 public record MetricsQuery(MetricRegistry metrics) {
     private static final List<String> CHART_METRICS =
             List.of(
@@ -15,7 +18,7 @@ public record MetricsQuery(MetricRegistry metrics) {
                     "etcd_mvcc_put_total",
                     "etcd_server_request_duration_seconds");
 
-    /** Those that the charts show. */
+    /** Returns the metrics shown in the charts. */
     public String chartMetrics() {
         StringBuilder text = new StringBuilder();
         try {
@@ -26,7 +29,7 @@ public record MetricsQuery(MetricRegistry metrics) {
         return text.toString();
     }
 
-    /** The lines of all of them, without comments. */
+    /** Returns all samples, without comment lines. */
     List<String> all() {
         StringBuilder text = new StringBuilder();
         try {

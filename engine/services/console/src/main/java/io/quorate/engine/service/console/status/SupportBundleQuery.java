@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What a support case needs, for root. It has no keys, values, passwords or tokens. */
+/**
+ * Collects diagnostic information for a support case. Requires the root role. The result contains
+ * no keys, values, passwords or tokens.
+ */
 public record SupportBundleQuery(
         ServerInfo serverInfo,
         ClusterStatusCollector cluster,
@@ -52,7 +55,7 @@ public record SupportBundleQuery(
         versions.put("Java", Runtime.version() + ", " + System.getProperty("java.vendor"));
         versions.put("System", System.getProperty("os.name") + " " + System.getProperty("os.arch"));
         versions.put("Processors", Integer.toString(runtime.availableProcessors()));
-        versions.put("Heap at most", (runtime.maxMemory() >> 20) + " MiB");
+        versions.put("Max heap", (runtime.maxMemory() >> 20) + " MiB");
         return versions;
     }
 }

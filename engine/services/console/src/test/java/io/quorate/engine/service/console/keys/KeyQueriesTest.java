@@ -37,7 +37,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The questions over a real state, held against a plain map of the keys. */
+/** Runs the queries against a real state machine and compares them with a map of the keys. */
 class KeyQueriesTest {
     private static final byte[] NONE = {};
 
@@ -46,7 +46,7 @@ class KeyQueriesTest {
     private final TreeMap<String, String> model = new TreeMap<>();
     private long index;
 
-    /** How far the clock moves with each look at it. */
+    /** How far the fake clock advances on each read. */
     private long tickNanos;
 
     private void apply(Command command) {
@@ -70,7 +70,10 @@ class KeyQueriesTest {
         model.remove(key);
     }
 
-    /** Switches auth on; alice may read the ranges, each a first key and an end. */
+    /**
+     * Enables auth and grants alice read access to the ranges, given as pairs of start and end
+     * keys.
+     */
     private void enableAuthWithReadAccess(String... ranges) {
         for (String name : List.of("root", "alice")) {
             apply(new AuthCommand.UserAdd(name, "", true));
@@ -88,7 +91,7 @@ class KeyQueriesTest {
         apply(new AuthCommand.Enable());
     }
 
-    /** Alice asks, with names and bytes in turn. */
+    /** Returns a query context for alice. The arguments are alternating names and values. */
     private QueryContext context(String... arguments) {
         Map<String, String> fields = new HashMap<>();
         for (int i = 0; i < arguments.length; i += 2) {

@@ -6,7 +6,7 @@ import io.quorate.fuzz.FuzzTarget;
 
 import java.util.List;
 
-/** Fuzz target for the JSON bodies of the console's queries. */
+/** Fuzz target for the JSON bodies of console queries. */
 class QueryArgumentsFuzzTest {
     @FuzzTarget(rejects = ConsoleException.class)
     void query(byte[] input) {

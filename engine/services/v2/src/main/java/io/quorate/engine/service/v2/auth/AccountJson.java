@@ -7,19 +7,21 @@ import io.quorate.engine.state.model.Caller;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Users and roles as etcd writes them, in the tree and to clients. */
+/**
+ * Reads and writes users and roles in etcd's JSON formats, both for the v2 store and for clients.
+ */
 public final class AccountJson {
-    /** No client can forge it: an unmarked account ends with an array or an object. */
+    /** A client cannot forge this, because an unmarked account ends with an array or an object. */
     private static final String V3_AUTH_MARK = ",\"v3Auth\":true}";
 
     private AccountJson() {}
 
     /**
-     * What a client sends about a user. Fields that are missing are empty.
+     * The body of a user request. Missing fields are empty.
      *
-     * @param roles of a new user
-     * @param grant roles that it gets
-     * @param revoke roles that it loses
+     * @param roles the roles of a new user
+     * @param grant the roles to grant
+     * @param revoke the roles to revoke
      */
     record UserChange(
             String name,
@@ -28,7 +30,7 @@ public final class AccountJson {
             List<String> grant,
             List<String> revoke) {}
 
-    /** As {@link UserChange}, of a role. */
+    /** The body of a role request; see {@link UserChange}. */
     record RoleChange(String name, Patterns permissions, Patterns grant, Patterns revoke) {}
 
     record Patterns(List<String> read, List<String> write) {
@@ -40,7 +42,9 @@ public final class AccountJson {
     }
 
     /**
-     * @throws IllegalArgumentException for what is no such JSON
+     * Parses the body of a user request.
+     *
+     * @throws IllegalArgumentException if the JSON is malformed
      */
     static UserChange parseUserChange(String text) {
         JsonReader json = new JsonReader(text);
@@ -62,7 +66,11 @@ public final class AccountJson {
         return new UserChange(name, password, roles, grant, revoke);
     }
 
-    /** As {@link #parseUserChange}. */
+    /**
+     * Parses the body of a role request.
+     *
+     * @throws IllegalArgumentException if the JSON is malformed
+     */
     static RoleChange parseRoleChange(String text) {
         JsonReader json = new JsonReader(text);
         String name = "";
@@ -124,7 +132,7 @@ public final class AccountJson {
         return json.kind() == JsonReader.Kind.LITERAL && json.literal().equals("null");
     }
 
-    /** A user as it is kept, where the password is its hash. */
+    /** Parses a stored user, whose {@code password} field holds the hash. */
     public static V2User parseUser(String text) {
         UserChange stored = parseUserChange(text);
         boolean root = stored.name().equals(V2Role.ROOT_NAME);
@@ -139,7 +147,7 @@ public final class AccountJson {
         return new V2Role(stored.name(), stored.permissions().read(), stored.permissions().write());
     }
 
-    /** As it is kept. */
+    /** Returns the stored form of a user. */
     public static String toJson(V2User user) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("user").value(user.name());
         json.name("password").value(user.hash()).name("roles");
@@ -147,7 +155,7 @@ public final class AccountJson {
         return json.endObject().toString();
     }
 
-    /** As it is kept, and as clients see it. */
+    /** Returns the form of a role that is both stored and sent to clients. */
     public static String toJson(V2Role role) {
         JsonWriter json = JsonWriter.goCompatible();
         write(role, json);
@@ -156,7 +164,7 @@ public final class AccountJson {
 
     /**
      * Marks a stored account if its writer was authenticated under v3 auth. etcd ignores the field.
-     * While v3 auth is off, the account is stored as etcd stores it.
+     * While v3 auth is disabled, the account is stored exactly as etcd stores it.
      */
     static String markIfV3Auth(Caller caller, String account) {
         if (caller.equals(Caller.ANONYMOUS)) return account;
@@ -168,7 +176,7 @@ public final class AccountJson {
         return account.endsWith(V3_AUTH_MARK);
     }
 
-    /** A user with the names of its roles, as it is answered to a change. */
+    /** Returns the response to a user change, which lists roles by name only. */
     static String changeResponse(V2User user, boolean created) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("user").value(user.name());
         json.name("roles");
@@ -180,7 +188,7 @@ public final class AccountJson {
         return json.endObject().toString();
     }
 
-    /** A user with all of its roles. */
+    /** Writes a user with the full definitions of its roles. */
     static void write(V2User user, List<V2Role> roles, JsonWriter json) {
         json.beginObject().name("user").value(user.name());
         if (!roles.isEmpty()) {

@@ -21,14 +21,14 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * The users and roles of the v2 API, in the tree beside the keys, where etcd keeps them and in its
- * form: {@code /2/users/NAME}, {@code /2/roles/NAME}, {@code /2/enabled}. Any thread.
+ * The users and roles of the v2 API. They are kept in the v2 store with etcd's paths and formats:
+ * {@code /2/users/NAME}, {@code /2/roles/NAME} and {@code /2/enabled}. Thread-safe.
  *
- * <p>While v3 auth is on, an account is <em>active</em> only if it was created since v3 auth was
- * last enabled. The index of its last write shows that. The state lacks the index to compare with
+ * <p>While v3 auth is enabled, an account is <em>active</em> only if it was created after v3 auth
+ * was last enabled, which the index of its last write shows. The state has no index to compare with
  * if etcd or an earlier release enabled auth, so accounts written under v3 auth are also marked.
  *
- * <p>Changes throw a {@link HttpStatusException} in etcd's words when they are refused.
+ * <p>Rejected changes throw a {@link HttpStatusException} with etcd's message.
  */
 public final class AccountStore {
     private static final String USERS = V2Store.AUTH_ROOT + "/users/";
@@ -41,7 +41,7 @@ public final class AccountStore {
         this.member = member;
     }
 
-    /** Whether clients need rights. */
+    /** Returns whether v2 auth is enabled. */
     boolean enabled() {
         return file(ENABLED).filter(file -> file.value().equals("true")).isPresent();
     }
@@ -77,12 +77,15 @@ public final class AccountStore {
                         && account.modifiedIndex() > state.v2IndexAtAuthEnable();
     }
 
-    /** A name is one path segment; with any other, the lookup would leave the directory. */
+    /**
+     * Looks up an account. A name with a slash is never found, because the lookup would leave the
+     * directory.
+     */
     private Optional<V2Node.File> account(String directory, String name) {
         return name.contains("/") ? Optional.empty() : file(directory + name);
     }
 
-    /** By name. */
+    /** Returns all users, sorted by name. */
     List<V2User> users() {
         return readAll(USERS, AccountJson::parseUser);
     }
@@ -93,7 +96,7 @@ public final class AccountStore {
                 : account(ROLES, name).map(file -> AccountJson.parseRole(file.value()));
     }
 
-    /** By name, with the one that nobody made. */
+    /** Returns all roles, including the built-in root role, sorted by name. */
     List<V2Role> roles() {
         List<V2Role> roles = readAll(ROLES, AccountJson::parseRole);
         roles.add(V2Role.ROOT);
@@ -101,12 +104,12 @@ public final class AccountStore {
         return roles;
     }
 
-    /** Those that a user has and that are there. */
+    /** Returns those roles of a user that exist. */
     List<V2Role> roles(V2User user) {
         return user.roles().stream().map(this::role).flatMap(Optional::stream).toList();
     }
 
-    /** What clients may who do not say who they are. */
+    /** Returns the roles of anonymous clients. */
     List<V2Role> guestRoles() {
         return role(V2Role.GUEST_NAME).stream().toList();
     }
@@ -160,7 +163,7 @@ public final class AccountStore {
         }
     }
 
-    /** What etcd makes with the first user or role. */
+    /** Creates the directories that etcd creates along with the first user or role. */
     private void createDirectories(Caller caller) {
         if (file(ENABLED).isPresent()) {
             return;
@@ -176,9 +179,9 @@ public final class AccountStore {
     }
 
     /**
-     * Changes a user, whatever others do meanwhile.
+     * Updates a user with compare-and-swap, retrying on concurrent modification.
      *
-     * @param change may refuse it
+     * @param change may throw to reject the update
      */
     V2User updateUser(String name, UnaryOperator<V2User> change, Caller caller) {
         return update(
@@ -189,7 +192,7 @@ public final class AccountStore {
                 caller);
     }
 
-    /** As {@link #updateUser}. */
+    /** Updates a role like {@link #updateUser}. */
     V2Role updateRole(String name, UnaryOperator<V2Role> change, Caller caller) {
         requireNotRoot(name);
         return update(
@@ -210,7 +213,7 @@ public final class AccountStore {
             member.awaitLinearizable();
             V2Node.File old = file(path).orElseThrow(() -> authError(404, errorMessage));
             if (!isActive(old)) {
-                // An update would activate a password or permissions that anybody may have set.
+                // An update would activate a password or permissions that anyone could have set.
                 throw authError(
                         409,
                         "this account was created before v3 auth was enabled and grants nothing;"
@@ -252,7 +255,7 @@ public final class AccountStore {
         }
     }
 
-    /** From now on clients need rights; all have them until the role guest is changed. */
+    /** Enables v2 auth. Anonymous clients keep full key access until the guest role is changed. */
     void enable(Caller caller) {
         if (enabled()) {
             throw authError(409, "already enabled");
@@ -287,7 +290,7 @@ public final class AccountStore {
         }
     }
 
-    /** With the word that etcd puts before what concerns users and roles. */
+    /** Returns an error with etcd's {@code auth: } prefix. */
     static HttpStatusException authError(int status, String message) {
         return new HttpStatusException(status, "auth: " + message);
     }

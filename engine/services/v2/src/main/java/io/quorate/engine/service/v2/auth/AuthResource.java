@@ -22,7 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 
-/** The users and roles of the v2 API, and whether they count. */
+/** The {@code /v2/auth} endpoints, which manage users and roles and enable or disable v2 auth. */
 @Path("/v2/auth")
 public final class AuthResource {
     private final JsonResponses responses;
@@ -42,7 +42,7 @@ public final class AuthResource {
         this.passwords = passwords;
     }
 
-    /** Tells whether clients need rights. */
+    /** Reports whether v2 auth is enabled. */
     @GET
     @Path("enable")
     public Response enabled(@Context ContainerRequestContext request) {
@@ -51,7 +51,7 @@ public final class AuthResource {
         return responses.jsonLine(200, json.name("enabled").value(accounts.enabled()).endObject());
     }
 
-    /** From now on clients need rights. */
+    /** Enables v2 auth. */
     @PUT
     @Path("enable")
     public Response enable(@Context ContainerRequestContext request) {
@@ -59,7 +59,7 @@ public final class AuthResource {
         return responses.empty(200);
     }
 
-    /** From now on clients need no rights. */
+    /** Disables v2 auth. */
     @DELETE
     @Path("enable")
     public Response disable(@Context ContainerRequestContext request) {
@@ -84,7 +84,7 @@ public final class AuthResource {
         return responses.jsonLine(200, json.endObject());
     }
 
-    /** Tells a user with its roles. */
+    /** Returns a user with its roles. */
     @GET
     @Path("users/{name}")
     public Response user(@Context ContainerRequestContext request, @PathParam("name") String name) {
@@ -98,7 +98,7 @@ public final class AuthResource {
         return responses.jsonLine(200, json);
     }
 
-    /** Makes a user, or changes its password and its roles. */
+    /** Creates a user, or changes its password or roles. */
     @PUT
     @Path("users/{name}")
     public Response putUser(
@@ -114,7 +114,7 @@ public final class AuthResource {
         }
         boolean isCreate = !grants && (!change.roles().isEmpty() || accounts.user(name).isEmpty());
         V2User user = isCreate ? create(change, caller) : update(change, caller);
-        // etcd takes a user that comes with its roles for one that was there.
+        // etcd responds with 200 instead of 201 if a new user is created with roles.
         int status = isCreate && change.roles().isEmpty() ? 201 : 200;
         return responses.jsonLine(status, AccountJson.changeResponse(user, isCreate));
     }
@@ -154,7 +154,7 @@ public final class AuthResource {
         return new String(hash, StandardCharsets.US_ASCII);
     }
 
-    /** Removes a user. */
+    /** Deletes a user. */
     @DELETE
     @Path("users/{name}")
     public Response deleteUser(
@@ -163,7 +163,7 @@ public final class AuthResource {
         return responses.empty(200);
     }
 
-    /** Lists the roles with what they permit. */
+    /** Lists the roles with their permissions. */
     @GET
     @Path("roles")
     public Response roles(@Context ContainerRequestContext request) {
@@ -173,7 +173,7 @@ public final class AuthResource {
         return responses.jsonLine(200, json.endArray().endObject());
     }
 
-    /** Tells what a role permits. */
+    /** Returns the permissions of a role. */
     @GET
     @Path("roles/{name}")
     public Response role(@Context ContainerRequestContext request, @PathParam("name") String name) {
@@ -185,7 +185,7 @@ public final class AuthResource {
         return responses.jsonLine(200, AccountJson.toJson(role));
     }
 
-    /** Makes a role, or changes what it permits. */
+    /** Creates a role, or changes its permissions. */
     @PUT
     @Path("roles/{name}")
     public Response putRole(
@@ -209,7 +209,7 @@ public final class AuthResource {
         return responses.jsonLine(200, AccountJson.toJson(role));
     }
 
-    /** Removes a role. */
+    /** Deletes a role. */
     @DELETE
     @Path("roles/{name}")
     public Response deleteRole(

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The names of clients that show a certificate, where that counts. */
+/** Maps a client certificate to a user name, if certificate authentication is enabled. */
 public record CertificateUsers(Function<X509Certificate, Optional<String>> mapper) {
     Optional<String> of(V2Call call) {
         List<Certificate> chain = call.certificates();

@@ -11,9 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Passwords that were right not long ago. Clients of the v2 API show theirs with each request, and
- * to hold one against its hash takes a tenth of a second of a processor. What is remembered is a
- * digest that is of no use elsewhere. Any thread.
+ * Caches recently verified passwords, because v2 clients send their password with every request and
+ * bcrypt takes about 100 ms of CPU time. Only digests keyed with a per-process secret are stored.
+ * Thread-safe.
  */
 public final class CredentialCache {
     private static final int MAX_ENTRIES = 1000;
@@ -22,7 +22,7 @@ public final class CredentialCache {
     private final Passwords passwords;
     private final byte[] secret = new byte[SECRET_BYTES];
 
-    /** Guarded by itself; the one that was not asked for longest goes first. */
+    /** An LRU set, guarded by itself. */
     private final Map<String, Boolean> verified =
             new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1;
@@ -38,7 +38,7 @@ public final class CredentialCache {
         new SecureRandom().nextBytes(secret);
     }
 
-    /** Whether a password has this bcrypt hash. */
+    /** Returns whether a password matches a bcrypt hash. */
     boolean matches(String password, byte[] hash) {
         String digest = digest(password, hash);
         synchronized (verified) {
@@ -63,7 +63,7 @@ public final class CredentialCache {
             byte[] digest = sha.digest(password.getBytes(StandardCharsets.UTF_8));
             return Base64.getEncoder().encodeToString(digest);
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java has SHA-256", e);
+            throw new AssertionError("SHA-256 is required on every JVM", e);
         }
     }
 }

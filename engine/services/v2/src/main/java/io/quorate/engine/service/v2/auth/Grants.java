@@ -7,12 +7,14 @@ import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import java.util.List;
 import java.util.TreeSet;
 
-/** What users and roles have after they were given something and lost something. */
+/** Applies the {@code grant} and {@code revoke} lists of a request to a user or a role. */
 final class Grants {
     private Grants() {}
 
     /**
-     * @throws HttpStatusException for a role that the user has already, or has not
+     * Returns the user's resulting roles.
+     *
+     * @throws HttpStatusException if a granted role is already held, or a revoked one is not
      */
     static List<String> applyToUser(V2User user, UserChange change) {
         TreeSet<String> roles = new TreeSet<>(user.roles());
@@ -30,7 +32,9 @@ final class Grants {
     }
 
     /**
-     * @throws HttpStatusException for a pattern that the role has already, or when nothing changes
+     * Returns the resulting role.
+     *
+     * @throws HttpStatusException if a granted pattern is already held, or if nothing changes
      */
     static V2Role applyToRole(V2Role role, RoleChange change) {
         V2Role changed =

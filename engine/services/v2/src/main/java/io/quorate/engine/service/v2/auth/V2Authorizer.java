@@ -20,18 +20,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Decides which client may do what over the v2 API.
+ * Authorizes v2 API requests. Thread-safe.
  *
  * <pre>
- * auth of v3   auth of v2   admitted
- * off          off          everybody
- * off          on           users of v2 and guests, by their roles
- * on           off          users of v3 with the role root
- * on           on           users of v2 by their roles, users of v3 with the role root
+ * v3 auth   v2 auth   admitted
+ * off       off       everyone
+ * off       on        v2 users and guests, according to their roles
+ * on        off       v3 users with the root role
+ * on        on        v2 users according to their roles, and v3 users with the root role
  * </pre>
  *
- * In the last row only v2 users and roles that were created since v3 auth was enabled count. So no
- * client is admitted that v3 would reject, unless root has created a v2 user for it. Thread-safe.
+ * <p>In the last case, only v2 users and roles created after v3 auth was enabled are valid. A
+ * client that v3 would reject is therefore admitted only if root has created a v2 user for it.
  */
 public final class V2Authorizer {
     private static final String INSUFFICIENT = "Insufficient credentials";
@@ -54,13 +54,15 @@ public final class V2Authorizer {
     }
 
     /**
-     * @param password empty for a client that a certificate names
+     * The credentials of a request.
+     *
+     * @param password empty for a client identified by its certificate
      */
     private record Credentials(String name, Optional<String> password) {
-        /** Of a client that says something, but nothing that can be understood: it is no guest. */
+        /** Credentials that cannot be parsed. Such a client is not treated as a guest. */
         static final Credentials MALFORMED = new Credentials("", Optional.of(""));
 
-        /** Hides the password. */
+        /** Omits the password. */
         @Override
         public String toString() {
             return "Login[name=" + name + "]";
@@ -68,17 +70,20 @@ public final class V2Authorizer {
     }
 
     /**
-     * Lets a client read or write a key.
+     * Authorizes a read or write of a key.
      *
-     * @return on whose behalf it does
-     * @throws KeyException when it may not
+     * @return the caller on whose behalf to act
+     * @throws KeyException if access is denied
      */
     public Caller authorizeKey(V2Call call, KeyRequest request, boolean writing) {
         return authorize(call, keyPermission(request.key(), writing, request.recursive()))
                 .orElseThrow(() -> KeyException.request(RequestError.UNAUTHORIZED, INSUFFICIENT));
     }
 
-    /** Whether the client of a request may read its key, also when the request is long over. */
+    /**
+     * Returns a check of whether the client may still read the key, for use during a long-lived
+     * watch.
+     */
     public BooleanSupplier watchPermission(V2Call call, KeyRequest request) {
         Optional<Credentials> credentials = credentials(call);
         Predicate<List<V2Role>> permission =
@@ -92,10 +97,10 @@ public final class V2Authorizer {
     }
 
     /**
-     * Lets a client change members, users and roles, or see the latter.
+     * Authorizes changing members, or reading or changing users and roles.
      *
-     * @return on whose behalf it does
-     * @throws HttpStatusException when it may not
+     * @return the caller on whose behalf to act
+     * @throws HttpStatusException if access is denied
      */
     public Caller authorizeAdmin(ContainerRequestContext request) {
         return authorize(V2Call.of(request), roles -> roles.contains(V2Role.ROOT))
@@ -103,9 +108,9 @@ public final class V2Authorizer {
     }
 
     /**
-     * Lets a client see what is no secret among those who may come in at all.
+     * Authorizes reading cluster information, which any admitted client may do.
      *
-     * @throws HttpStatusException when it may not
+     * @throws HttpStatusException if access is denied
      */
     public void authorizeClusterRead(ContainerRequestContext request) {
         if (authorize(V2Call.of(request), roles -> true).isEmpty()) {
@@ -113,12 +118,12 @@ public final class V2Authorizer {
         }
     }
 
-    /** As below, and notes on the call which user it was. */
+    /** Authorizes a request and records its user for the audit log. */
     private Optional<Caller> authorize(V2Call call, Predicate<List<V2Role>> permission) {
         Optional<Credentials> credentials = credentials(call);
         Optional<Caller> caller = authorize(credentials, permission);
         if (credentials.isPresent()) {
-            // Where everybody may come in, nobody has looked at the password.
+            // If auth is disabled, the password has not been verified.
             boolean verified = accounts.enabled() || member.node().state().auth().enabled();
             call.identify(credentials.get().name, verified && caller.isPresent());
         }
@@ -126,8 +131,10 @@ public final class V2Authorizer {
     }
 
     /**
-     * @param credentials empty for a client that does not say who it is
-     * @param permission whether these roles of the v2 API suffice
+     * Returns the caller to act as, or empty if access is denied.
+     *
+     * @param credentials empty for an anonymous client
+     * @param permission whether a list of v2 roles grants the access
      */
     private Optional<Caller> authorize(
             Optional<Credentials> credentials, Predicate<List<V2Role>> permission) {
@@ -149,7 +156,7 @@ public final class V2Authorizer {
                 .map(user -> new Caller(user.name, v3.revision()));
     }
 
-    /** Empty for a client that does not say who it is. */
+    /** Returns the credentials of a request; empty for an anonymous client. */
     private Optional<Credentials> credentials(V2Call call) {
         String header = call.head().header("authorization");
         return header.isEmpty()
@@ -174,7 +181,7 @@ public final class V2Authorizer {
         }
     }
 
-    /** The roles of a user of v2; empty for who is none, or has another password. */
+    /** Returns the roles of a v2 user; empty if the user is unknown or the password is wrong. */
     private Optional<List<V2Role>> roles(Credentials credentials) {
         return accounts.activeUser(credentials.name)
                 .filter(user ->

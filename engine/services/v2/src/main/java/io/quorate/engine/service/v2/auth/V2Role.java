@@ -3,11 +3,11 @@ package io.quorate.engine.service.v2.auth;
 import java.util.List;
 
 /**
- * What its users may do with keys. A pattern is a key, or all that begin alike when it ends with a
- * star.
+ * A v2 role and its key permissions. A pattern is either a key or, if it ends with {@code *}, a
+ * prefix.
  *
- * @param read patterns of what may be read, in order
- * @param write patterns of what may be written, in order
+ * @param read the readable patterns, sorted
+ * @param write the writable patterns, sorted
  */
 public record V2Role(String name, List<String> read, List<String> write) {
     static final String ROOT_NAME = "root";
@@ -15,14 +15,16 @@ public record V2Role(String name, List<String> read, List<String> write) {
 
     private static final List<String> ALL_KEYS = List.of("/*");
 
-    /** May do everything, and nobody can change it. */
+    /** The built-in root role, which allows everything and cannot be modified. */
     static final V2Role ROOT = new V2Role(ROOT_NAME, ALL_KEYS, ALL_KEYS);
 
-    /** Of those who do not say who they are. */
+    /** The initial role of anonymous clients. */
     static final V2Role GUEST = new V2Role(GUEST_NAME, ALL_KEYS, ALL_KEYS);
 
     /**
-     * @param recursive whether all below the key is meant too
+     * Returns whether this role permits an access.
+     *
+     * @param recursive whether the access includes all descendants of the key
      */
     boolean allows(String key, boolean writing, boolean recursive) {
         return name.equals(ROOT_NAME)

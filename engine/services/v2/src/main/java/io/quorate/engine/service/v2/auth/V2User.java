@@ -3,11 +3,13 @@ package io.quorate.engine.service.v2.auth;
 import java.util.List;
 
 /**
- * @param hash of the password, as bcrypt writes it
- * @param roles their names
+ * A v2 user.
+ *
+ * @param hash the bcrypt hash of the password
+ * @param roles the role names
  */
 public record V2User(String name, String hash, List<String> roles) {
-    /** Hides the hash. */
+    /** Omits the hash. */
     @Override
     public String toString() {
         return "User[name=" + name + ", roles=" + roles + "]";

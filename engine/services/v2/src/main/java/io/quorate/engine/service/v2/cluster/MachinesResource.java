@@ -12,7 +12,7 @@ import jakarta.ws.rs.core.Response;
 
 import java.util.stream.Collectors;
 
-/** Where clients find the members. */
+/** The {@code /v2/machines} endpoint, from which clients discover the members. */
 @Path("/v2/machines")
 public final class MachinesResource {
     private final LocalMember member;
@@ -24,7 +24,7 @@ public final class MachinesResource {
         this.authorizer = authorizer;
     }
 
-    /** Lists the client URLs of all members in one line of text. */
+    /** Returns the client URLs of all members as one line of plain text. */
     @GET
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The members of the cluster. */
+/** The {@code /v2/members} endpoints. */
 @Path("/v2/members")
 public final class MembersResource {
     private static final String JSON = "application/json";
@@ -46,7 +46,7 @@ public final class MembersResource {
         this.authorizer = authorizer;
     }
 
-    /** Lists them. */
+    /** Lists the members. */
     @GET
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
@@ -55,7 +55,7 @@ public final class MembersResource {
         return responses.jsonLine(200, json.endArray().endObject());
     }
 
-    /** Tells the leader. */
+    /** Returns the leader. */
     @GET
     @Path("leader")
     public Response leader(@Context ContainerRequestContext request) {
@@ -68,7 +68,7 @@ public final class MembersResource {
         return responses.jsonLine(200, json);
     }
 
-    /** A member is found in the list only, as in etcd. */
+    /** Always responds with 404, because etcd has no endpoint for a single member. */
     @GET
     @Path("{other}")
     public Response getMember() {
@@ -91,7 +91,7 @@ public final class MembersResource {
         json.endArray().endObject();
     }
 
-    /** Adds a member, which is to be started afterwards. */
+    /** Adds a member, which must then be started. */
     @POST
     public Response add(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
@@ -104,7 +104,7 @@ public final class MembersResource {
         return responses.jsonLine(201, json);
     }
 
-    /** Gives a member other peer URLs. */
+    /** Changes the peer URLs of a member. */
     @PUT
     @Path("{id}")
     public Response update(@Context ContainerRequestContext request, @PathParam("id") String hex) {
@@ -114,7 +114,7 @@ public final class MembersResource {
         return responses.empty(204);
     }
 
-    /** Takes a member out for good. */
+    /** Removes a member permanently. */
     @DELETE
     @Path("{id}")
     public Response remove(@Context ContainerRequestContext request, @PathParam("id") String hex) {

@@ -27,7 +27,7 @@ import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** What this member has counted. */
+/** The {@code /v2/stats} endpoints. */
 @Path("/v2/stats")
 public final class StatsResource {
     private static final Map<Operation, String> NAMES =
@@ -53,7 +53,7 @@ public final class StatsResource {
         this.authorizer = authorizer;
     }
 
-    /** Tells what this member is, and what it got and sent to keep the logs equal. */
+    /** Returns this member's Raft role and its sent and received append requests. */
     @GET
     @Path("self")
     public Response self(@Context ContainerRequestContext request) {
@@ -87,7 +87,7 @@ public final class StatsResource {
         }
     }
 
-    /** Tells how the others follow; only the leader knows. */
+    /** Returns the latency and counts of each follower. Available only on the leader. */
     @GET
     @Path("leader")
     public Response leader(@Context ContainerRequestContext request) {
@@ -118,13 +118,13 @@ public final class StatsResource {
         json.endObject().endObject();
     }
 
-    /** Without the id of the cluster, which all others have in the head. */
+    /** Builds a response without the cluster ID header, which the other endpoints include. */
     private static Response jsonResponse(JsonWriter json) {
         byte[] body = json.toString().getBytes(StandardCharsets.UTF_8);
         return Response.ok(body, MediaType.APPLICATION_JSON_TYPE).build();
     }
 
-    /** Tells how often the keys were asked for what. */
+    /** Returns the operation counts of the v2 store. */
     @GET
     @Path("store")
     public Response store(@Context ContainerRequestContext request) {

@@ -13,11 +13,11 @@ import io.quorate.engine.v2store.V2StoreEvent;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
-/** Answers of the keys as etcd's v2 API writes them, a line each. */
+/** Encodes {@code /v2/keys} responses as etcd does, one line of JSON each. */
 final class KeyJson {
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    /** Of how many levels below a node its children are told. */
+    /** How many levels of a node's descendants to include. */
     private enum Depth {
         NONE,
         CHILDREN,
@@ -26,7 +26,7 @@ final class KeyJson {
 
     private final JsonWriter json = JsonWriter.goCompatible();
 
-    /** From which on a remaining life is told, in nanoseconds since 1970. */
+    /** The reference time for remaining TTLs, in nanoseconds since the epoch. */
     private final long nowNanos;
 
     private KeyJson(long nowNanos) {
@@ -34,7 +34,9 @@ final class KeyJson {
     }
 
     /**
-     * @param nowNanos of the request
+     * Encodes the result of a read.
+     *
+     * @param nowNanos the time of the request
      */
     static String found(Found found, boolean recursive, long nowNanos) {
         var encoder = new KeyJson(nowNanos);
@@ -46,7 +48,9 @@ final class KeyJson {
     }
 
     /**
-     * @param omitNodes whether the action is enough
+     * Encodes a change.
+     *
+     * @param omitNodes whether to include only the action ({@code noValueOnSuccess})
      */
     static String change(V2StoreEvent change, boolean omitNodes) {
         var encoder = new KeyJson(change.time());
@@ -79,7 +83,7 @@ final class KeyJson {
     }
 
     private String finish() {
-        // As Go writes bytes that are no text, which have become such marks.
+        // Invalid UTF-8 was decoded to U+FFFD, which Go writes as an escape.
         return json.endObject().toString().replace("\ufffd", "\\ufffd") + "\n";
     }
 
@@ -140,11 +144,14 @@ final class KeyJson {
         }
     }
 
-    /** Writes the visible descendants of a directory. A node without any has no array. */
+    /**
+     * Writes the non-hidden descendants of a directory. A node without any has no {@code nodes}
+     * array.
+     */
     private final class Listing implements V2NodeVisitor {
         private final boolean recursive;
 
-        /** Whether the innermost open node has a child, and so an open array. */
+        /** Whether the innermost open node has a child, and therefore an open array. */
         private boolean inArray;
 
         Listing(boolean recursive) {

@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Holds requests to the keys back that are over a limit; waits for changes are not among them. */
+/** Applies the rate limits to key requests. Watches are exempt. */
 public final class KeyRateLimiter {
     private final Optional<RequestLimiter> limiter;
     private final LocalMember member;
@@ -25,9 +25,9 @@ public final class KeyRateLimiter {
     }
 
     /**
-     * Does the work of a request that was let in.
+     * Runs a request once the limiter admits it.
      *
-     * @throws KeyException for one that waited in vain
+     * @throws KeyException if the limiter rejects it
      */
     KeyResponse run(V2Call call, KeyRequest request, Supplier<KeyResponse> work) {
         if (limiter.isEmpty()) return work.get();
@@ -58,7 +58,7 @@ public final class KeyRateLimiter {
         }
     }
 
-    /** As a member that has too much to do says it by itself. */
+    /** Returns the same error as an overloaded member. */
     private static KeyException tooManyRequests() {
         return KeyException.request(RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
     }

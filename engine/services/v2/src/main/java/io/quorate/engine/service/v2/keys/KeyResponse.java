@@ -12,9 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * An answer of the keys, for Jersey or for a connection.
+ * A {@code /v2/keys} response, which can be sent through Jersey or directly on a connection.
  *
- * @param index of the tree that it is about
+ * @param index the v2 store index, sent as {@code X-Etcd-Index}
  */
 public record KeyResponse(int status, long index, String json) {
     public static KeyResponse of(KeyException failure) {
@@ -36,7 +36,7 @@ public record KeyResponse(int status, long index, String json) {
         return json.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Names and values in turn. An error says nothing of Raft. */
+    /** Returns alternating header names and values. Error responses have no Raft headers. */
     private String[] headers(LocalMember member) {
         String[] all = {
             "Content-Type",

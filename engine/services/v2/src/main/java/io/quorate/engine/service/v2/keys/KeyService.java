@@ -13,9 +13,9 @@ import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent;
 
 /**
- * Reads, changes and watches keys within a client's rights and limits, for {@link KeysResource} and
- * {@link KeysFastPath} alike. Each method throws a {@link KeyException} for what it refuses. Any
- * thread that may block.
+ * Reads, writes and watches keys with authorization and rate limiting, for both {@link
+ * KeysResource} and {@link KeysFastPath}. Methods may block, and throw {@link KeyException} for
+ * rejected requests. Thread-safe.
  */
 public final class KeyService {
     private final LocalMember member;
@@ -58,13 +58,13 @@ public final class KeyService {
     private static KeyResponse toResponse(KeyRequest request, V2Result result) {
         return switch (result) {
             case V2StoreEvent change -> {
-                // A removal is always told whole.
+                // A deletion always includes its nodes.
                 boolean omitNodes = request.noValueOnSuccess() && change.node() != null;
                 int status = change.isCreation() ? 201 : 200;
                 yield new KeyResponse(status, change.index(), KeyJson.change(change, omitNodes));
             }
             case Rejection rejection -> throw KeyException.of(rejection);
-            case V2Result other -> throw new IllegalStateException("answered by " + other);
+            case V2Result other -> throw new IllegalStateException("unexpected result " + other);
         };
     }
 }

@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Answers reads and changes of keys with plain paths, which need neither routing nor a redirect
- * (ADR 18). Waits, other methods, and paths with escapes or empty names are left to {@link
- * KeysResource}.
+ * Serves key reads and writes with canonical paths directly, bypassing Jersey, because they need
+ * neither routing nor a redirect (ADR 18). Watches, other methods, and paths with escapes or empty
+ * segments are left to {@link KeysResource}.
  */
 public final class KeysFastPath implements FastPath {
     private static final Set<String> METHODS = Set.of("GET", "PUT", "POST", "DELETE");

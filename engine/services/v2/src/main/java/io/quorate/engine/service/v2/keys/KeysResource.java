@@ -17,7 +17,10 @@ import jakarta.ws.rs.core.Response;
 
 import java.util.function.Function;
 
-/** The keys, as files in directories. Most requests to them take the {@link KeysFastPath}. */
+/**
+ * The {@code /v2/keys} endpoint, a hierarchy of keys and directories. Most requests take the {@link
+ * KeysFastPath} instead.
+ */
 @Path("/v2/keys{path: (/.*)?}")
 public final class KeysResource {
     private final LocalMember member;
@@ -29,7 +32,7 @@ public final class KeysResource {
         this.keys = keys;
     }
 
-    /** Reads a key or a directory, or waits for its next change. */
+    /** Reads a key or a directory, or watches it for changes. */
     @GET
     public Response get(@Context ContainerRequestContext request) {
         V2Call call = V2Call.of(request);
@@ -39,19 +42,19 @@ public final class KeysResource {
         return new KeyResponse(200, events.startIndex(), "").toJaxRs(member).entity(events).build();
     }
 
-    /** Sets, makes, updates or swaps a key. */
+    /** Sets, creates, updates or compare-and-swaps a key. */
     @PUT
     public Response put(@Context ContainerRequestContext request) {
         return write(V2Call.of(request), KeyRequest::put);
     }
 
-    /** Makes a key in a directory, under a name that sorts behind those before. */
+    /** Creates an in-order key in a directory, with a name that sorts after all earlier ones. */
     @POST
     public Response post(@Context ContainerRequestContext request) {
         return write(V2Call.of(request), KeyRequest::post);
     }
 
-    /** Removes a key or a directory. */
+    /** Deletes a key or a directory. */
     @DELETE
     public Response delete(@Context ContainerRequestContext request) {
         return write(V2Call.of(request), KeyRequest::delete);

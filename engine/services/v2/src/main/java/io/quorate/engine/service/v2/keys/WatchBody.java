@@ -14,7 +14,10 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The changes that a client waits for: one, or all that come. */
+/**
+ * The streaming response body of a v2 watch: either one event or, with {@code stream=true}, all
+ * events.
+ */
 final class WatchBody implements StreamingBody {
     private final V2Watcher watch;
     private final Semaphore signals;
@@ -27,10 +30,10 @@ final class WatchBody implements StreamingBody {
     }
 
     /**
-     * Begins to wait.
+     * Starts a watch.
      *
-     * @param permission whether the client may still be told; asked before each change
-     * @throws KeyException when changes that are asked for are no longer kept
+     * @param permission whether the client may still read the key; checked before each event
+     * @throws KeyException if the requested index is no longer in the event history
      */
     static WatchBody start(V2Store store, KeyRequest request, BooleanSupplier permission) {
         Semaphore signals = new Semaphore(0);
@@ -47,7 +50,7 @@ final class WatchBody implements StreamingBody {
         };
     }
 
-    /** Index of the tree when it began. */
+    /** Returns the store index at which the watch started. */
     long startIndex() {
         return watch.startIndex();
     }
@@ -59,7 +62,7 @@ final class WatchBody implements StreamingBody {
         }
     }
 
-    /** Tells what there is; whether nothing more will come. */
+    /** Sends the pending events and returns whether the response is complete. */
     private boolean sendPending(Consumer<byte[]> out) {
         boolean finished = watch.isEnded();
         for (Optional<V2StoreEvent> next = watch.poll(); next.isPresent(); next = watch.poll()) {

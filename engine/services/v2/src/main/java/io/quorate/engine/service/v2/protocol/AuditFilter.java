@@ -17,7 +17,7 @@ import jakarta.ws.rs.container.ContainerResponseFilter;
 import java.time.temporal.ChronoUnit;
 import java.util.Set;
 
-/** Tells the audit log of requests when they are answered; of a wait when it begins. */
+/** Writes an audit record when a response is sent. A watch is audited when it starts. */
 public final class AuditFilter implements ContainerResponseFilter {
     private static final String KEYS = "/v2/keys";
     private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
@@ -40,9 +40,9 @@ public final class AuditFilter implements ContainerResponseFilter {
     }
 
     /**
-     * Tells of a request, if the log wants those of its kind.
+     * Audits a request if the audit policy covers it.
      *
-     * @param index of the tree that the answer is about; 0 for none
+     * @param index the v2 store index of the response; 0 if there is none
      */
     public void audit(V2Call call, int status, long index) {
         HttpRequest head = call.head();
@@ -52,7 +52,7 @@ public final class AuditFilter implements ContainerResponseFilter {
         boolean isKey = path.startsWith(KEYS + "/");
         AuditTargets targets = new AuditTargets();
         if (isKey) targets.key(ByteStrings.toArray(path.substring(KEYS.length())));
-        // Whom a client was not believed to be.
+        // Record the user name that failed authentication or authorization.
         if (denied) call.claimedUser().ifPresent(name -> targets.add("user", name));
         Attributes connection = head.attributes();
         ClientInfo client =

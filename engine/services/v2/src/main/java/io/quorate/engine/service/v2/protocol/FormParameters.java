@@ -9,15 +9,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a request says in its form and in its query, read as Go's {@code ParseForm} reads it: the
- * form counts before the query, and of several values the first.
+ * The form and query parameters of a request, parsed like Go's {@code ParseForm}: the form takes
+ * precedence over the query, and the first of several values wins.
  */
 public final class FormParameters {
     public static final int MAX_FORM_BYTES = 10 << 20;
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final Set<String> METHODS_WITH_FORM = Set.of("PUT", "POST", "PATCH");
 
-    /** What Go takes for a truth, and for none. */
+    /** The boolean spellings that Go accepts. */
     private static final Map<String, Boolean> BOOLEANS =
             Map.ofEntries(
                     Map.entry("1", true),
@@ -38,7 +38,9 @@ public final class FormParameters {
     private FormParameters() {}
 
     /**
-     * @throws KeyException for a form or a query that cannot be read
+     * Parses the parameters of a request.
+     *
+     * @throws KeyException if the form or the query is malformed
      */
     static FormParameters of(V2Call call) {
         var parameters = new FormParameters();
@@ -82,15 +84,15 @@ public final class FormParameters {
         return values.containsKey(name);
     }
 
-    /** Empty when it is missing. */
+    /** Returns a parameter, or an empty string if it is missing. */
     String text(String name) {
         return values.getOrDefault(name, "");
     }
 
     /**
-     * Empty when it is missing.
+     * Returns a boolean parameter, or empty if it is missing.
      *
-     * @throws KeyException for what is no truth, also for an empty one
+     * @throws KeyException if the value is empty or not a boolean
      */
     Optional<Boolean> optionalBoolean(String name, String cause) {
         if (!has(name)) {
@@ -103,16 +105,16 @@ public final class FormParameters {
         return Optional.of(value);
     }
 
-    /** As above; false when it is missing. */
+    /** Returns a boolean parameter, or false if it is missing. */
     boolean flag(String name) {
         return has(name)
                 && optionalBoolean(name, "invalid value for \"" + name + "\"").orElseThrow();
     }
 
     /**
-     * An unsigned number; 0 when it is missing.
+     * Returns an unsigned integer parameter, or 0 if it is missing.
      *
-     * @throws KeyException for what is none
+     * @throws KeyException if the value is not an unsigned integer
      */
     long unsignedLong(String name, RequestError error) {
         if (!has(name)) {
@@ -120,12 +122,12 @@ public final class FormParameters {
         }
         try {
             String digits = text(name);
-            // Java would take a plus.
+            // Java accepts a leading plus sign, but Go does not.
             if (!digits.startsWith("+")) {
                 return Long.parseUnsignedLong(digits);
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported below.
         }
         throw KeyException.request(error, "invalid value for \"" + name + "\"");
     }

@@ -6,7 +6,9 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
 
-/** Times as Go writes them into JSON: RFC 3339 with as many digits as are needed. */
+/**
+ * Formats timestamps as Go's JSON encoder does: RFC 3339 without trailing zeros in the fraction.
+ */
 public final class GoTime {
     private static final DateTimeFormatter FORMAT =
             new DateTimeFormatterBuilder()

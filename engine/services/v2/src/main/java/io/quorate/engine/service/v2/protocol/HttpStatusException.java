@@ -1,6 +1,6 @@
 package io.quorate.engine.service.v2.protocol;
 
-/** An answer that is an error of whatever is no key: a status and a sentence. */
+/** An error of an endpoint other than {@code /v2/keys}, with an HTTP status and a message. */
 public final class HttpStatusException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

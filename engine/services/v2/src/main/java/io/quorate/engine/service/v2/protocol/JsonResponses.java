@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
-/** Answers about whatever is no key, and the JSON that comes with such requests. */
+/**
+ * Builds the responses, and reads the JSON request bodies, of all endpoints other than {@code
+ * /v2/keys}.
+ */
 public final class JsonResponses {
     private static final int MAX_BODY_BYTES = 1 << 20;
 
@@ -24,7 +27,7 @@ public final class JsonResponses {
         return builder(status).build();
     }
 
-    /** JSON with an end of line, as most answers have it. */
+    /** Returns a JSON response with a trailing newline, as etcd writes most responses. */
     public Response jsonLine(int status, JsonWriter json) {
         return jsonLine(status, json.toString());
     }
@@ -40,7 +43,7 @@ public final class JsonResponses {
                 .build();
     }
 
-    /** An error in a sentence. */
+    /** Returns an error response with a {@code message} field. */
     public Response error(int status, String message) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("message").value(message);
         return json(status, json.endObject().toString());
@@ -51,10 +54,10 @@ public final class JsonResponses {
     }
 
     /**
-     * What a client has sent.
+     * Reads and parses the request body, up to 1 MiB.
      *
-     * @param parser throws an IllegalArgumentException for what is not as it must be
-     * @throws HttpStatusException for that, and for a body without end
+     * @param parser throws {@link IllegalArgumentException} if the body is invalid
+     * @throws HttpStatusException if the body is invalid, too large or unreadable
      */
     public <T> T readBody(ContainerRequestContext request, Function<String, T> parser) {
         try {

@@ -4,7 +4,7 @@ import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreError;
 
-/** An answer of the keys that is an error; the status follows from its code. */
+/** An error of the {@code /v2/keys} endpoint. The HTTP status is derived from the v2 error code. */
 public final class KeyException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -18,15 +18,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a request to the keys asks for. Which error is told when several things are wrong follows
- * from the order in which etcd looks at them.
+ * A parsed {@code /v2/keys} request. Parameters are validated in etcd's order, so that both report
+ * the same error when there are several.
  *
- * @param key as it is in the URL, with its slash at the end
- * @param path of the key in the tree
- * @param waitIndex lowest index that is waited for, unsigned
- * @param prevExist whether there must be a node, or must not
- * @param expiresNanos the end of the node's life in nanoseconds since 1970; 0 for none
- * @param nowNanos of the request, likewise
+ * @param key the key as in the URL, including any trailing slash
+ * @param path the path of the key in the v2 store
+ * @param waitIndex the lowest index to watch from, unsigned
+ * @param prevExist whether the node must or must not exist; empty for either
+ * @param expiresNanos the expiry time in nanoseconds since the epoch; 0 for no TTL
+ * @param nowNanos the time of the request in nanoseconds since the epoch
  */
 public record KeyRequest(
         String key,
@@ -47,8 +47,10 @@ public record KeyRequest(
     public static final String PREFIX = "/v2/keys";
 
     /**
-     * @param nowNanos now, in nanoseconds since 1970
-     * @throws KeyException for the first thing that is wrong
+     * Parses a request.
+     *
+     * @param nowNanos the current time in nanoseconds since the epoch
+     * @throws KeyException for the first invalid parameter
      */
     public static KeyRequest of(V2Call call, long nowNanos) {
         FormParameters parameters = FormParameters.of(call);
@@ -102,14 +104,15 @@ public record KeyRequest(
 
     private static String key(String raw) {
         String key = PercentEncoding.decodePath(raw.substring(PREFIX.length()));
-        // Jersey takes what follows a semicolon for a parameter of the name before it.
+        // Jersey treats anything after a semicolon as a matrix parameter, so /v2/keys;a is routed
+        // here.
         if (!key.isEmpty() && !key.startsWith("/")) throw new NotFoundException();
         if (key.length() <= V2Path.MAX_KEY_SEGMENTS) return key;
         long segments = key.chars().filter(c -> c == '/').count();
         if (key.length() > V2Path.MAX_KEY_CHARS || segments > V2Path.MAX_KEY_SEGMENTS) {
             throw KeyException.request(
                     RequestError.INVALID_FORM,
-                    "a key of %d characters and %d names; no more than %d and %d are taken"
+                    "key has %d characters and %d path segments; the limits are %d and %d"
                             .formatted(
                                     key.length(),
                                     segments,
@@ -119,7 +122,7 @@ public record KeyRequest(
         return key;
     }
 
-    /** Whether the answer is a change that may be yet to come; with a quorum etcd does not wait. */
+    /** Returns whether the request is a watch. etcd ignores {@code wait} for quorum reads. */
     public boolean isWatch() {
         return isWait && !quorum;
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
-/** This member, as the resources need it. Any thread that may block. */
+/** The view of this member that the v2 resources use. Thread-safe; methods may block. */
 public final class LocalMember {
     public static final String CLUSTER_ID_HEADER = "X-Etcd-Cluster-Id";
     public static final String INDEX_HEADER = "X-Etcd-Index";
@@ -41,7 +41,7 @@ public final class LocalMember {
         return Long.toHexString(node.clusterId());
     }
 
-    /** Of this member; empty until it has joined. */
+    /** Returns the name of this member; empty until it has joined. */
     public String name() {
         return node.state().members().stream()
                 .filter(member -> member.id() == node.memberId())
@@ -54,30 +54,30 @@ public final class LocalMember {
         return clock.instant();
     }
 
-    /** Now, in seconds since 1970. */
+    /** Returns the current time in seconds since the epoch. */
     public long epochSeconds() {
         return clock.instant().getEpochSecond();
     }
 
-    /** Now, in nanoseconds since 1970. */
+    /** Returns the current time in nanoseconds since the epoch. */
     public long epochNanos() {
         Instant now = clock.instant();
         return TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
     }
 
     /**
-     * Waits until this member knows all that was acknowledged before.
+     * Waits until this member has applied all previously acknowledged writes.
      *
-     * @throws KeyException when it cannot, such as without a majority
+     * @throws KeyException if that fails, for example without a quorum
      */
     public void awaitLinearizable() {
         await(node.readBarrier());
     }
 
     /**
-     * Has the cluster change its tree.
+     * Proposes a v2 store command and waits for its result.
      *
-     * @throws KeyException when it does not
+     * @throws KeyException if the proposal fails
      */
     public V2Result apply(V2Command command, Caller caller) {
         Result result = await(node.propose(new Command.V2Write(command), caller));
@@ -85,9 +85,9 @@ public final class LocalMember {
     }
 
     /**
-     * Has the cluster change its members.
+     * Proposes a membership change and waits until it is applied.
      *
-     * @throws EtcdException when it does not
+     * @throws EtcdException if the change fails
      */
     public void reconfigure(Command change) {
         try {

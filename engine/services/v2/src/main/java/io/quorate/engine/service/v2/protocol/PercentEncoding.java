@@ -8,7 +8,7 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Texts of URLs and forms, as Go reads them. */
+/** Percent-encodes and decodes URLs and forms as Go does. */
 public final class PercentEncoding {
     private static final String REPLACEMENT = "\ufffd";
     private static final String UNESCAPED_IN_PATHS = "-_.~$&+,/:;=@";
@@ -16,15 +16,15 @@ public final class PercentEncoding {
     private PercentEncoding() {}
 
     /**
-     * A name or value of a form, in which a plus is a space.
+     * Decodes a form name or value, in which a plus sign stands for a space.
      *
-     * @throws KeyException for a percent sign that two hexadecimal digits do not follow
+     * @throws KeyException if a percent sign is not followed by two hexadecimal digits
      */
     static String decodeForm(String encoded) {
         return decode(encoded, true);
     }
 
-    /** A path, as {@link #decodeForm} but for the plus. */
+    /** Decodes a path like {@link #decodeForm}, but keeps plus signs. */
     static String decodePath(String encoded) {
         return decode(encoded, false);
     }
@@ -33,12 +33,12 @@ public final class PercentEncoding {
         return isPlain(encoded, form) ? encoded : decodeUtf8(bytes(encoded, form));
     }
 
-    /** The bytes of a path, a character for each. */
+    /** Decodes a path to its bytes, represented as one character each. */
     public static String pathBytes(String encoded) {
         return new String(bytes(encoded, false), StandardCharsets.ISO_8859_1);
     }
 
-    /** A path from its bytes, as Go codes it. */
+    /** Encodes the bytes of a path as Go does. */
     public static String encodePath(String bytes) {
         StringBuilder encoded = new StringBuilder(bytes.length());
         for (int i = 0; i < bytes.length(); i++) {
@@ -57,7 +57,7 @@ public final class PercentEncoding {
         return encoded.toString();
     }
 
-    /** Bytes with escapes for those outside of ASCII, as Go writes the target of a redirect. */
+    /** Escapes non-ASCII bytes, as Go does in the target of a redirect. */
     public static String escapeNonAscii(String bytes) {
         StringBuilder encoded = new StringBuilder(bytes.length());
         for (char c : bytes.toCharArray()) {
@@ -102,7 +102,7 @@ public final class PercentEncoding {
         return high << 4 | low;
     }
 
-    /** Each byte that is not UTF-8 becomes a mark of its own. */
+    /** Decodes UTF-8, replacing each invalid byte with its own U+FFFD. */
     private static String decodeUtf8(byte[] bytes) {
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer in = ByteBuffer.wrap(bytes);

@@ -1,6 +1,6 @@
 package io.quorate.engine.service.v2.protocol;
 
-/** Why a request is refused before the tree is asked, with the codes and texts of etcd's v2 API. */
+/** The v2 error codes and messages, as in etcd, for failures that do not come from the v2 store. */
 public enum RequestError {
     UNAUTHORIZED(110, "The request requires user authentication"),
     PREVIOUS_VALUE_EMPTY(201, "PrevValue is Required in POST form"),

@@ -3,7 +3,6 @@ package io.quorate.engine.service.v2.protocol;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.RawRequest;
-import io.quorate.engine.service.v2.auth.V2Authorizer;
 
 import jakarta.ws.rs.container.ContainerRequestContext;
 
@@ -13,7 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A request, and what {@link V2Authorizer} has found out about its client. For the request's
+ * A request and the identity that authorization established for it. Confined to the request's
  * thread.
  */
 public final class V2Call {
@@ -27,7 +26,7 @@ public final class V2Call {
         this.request = request;
     }
 
-    /** The same one for a resource and for the filters around it. */
+    /** Returns the instance that a resource shares with its filters. */
     public static V2Call of(ContainerRequestContext context) {
         if (context.getProperty(PROPERTY) instanceof V2Call existing) return existing;
         V2Call call = new V2Call(RawRequest.of(context));
@@ -43,24 +42,27 @@ public final class V2Call {
         return request.body();
     }
 
-    /** Those that the client has shown, its own first. */
+    /** Returns the client's certificate chain, leaf first. */
     public List<Certificate> certificates() {
         return Objects.requireNonNullElse(
                 head().attributes().get(ConnectionAttributes.CERTIFICATES), List.of());
     }
 
-    /** Notes the name that the client gave, and whether it was let in as that user. */
+    /**
+     * Records the user name that the client supplied, and whether it was authenticated and
+     * admitted.
+     */
     public void identify(String name, boolean authenticated) {
         this.claimedUser = Optional.of(name);
         this.authenticated = authenticated;
     }
 
-    /** The name that the client gave, whether or not it was believed. */
+    /** Returns the user name that the client supplied, whether or not it was authenticated. */
     Optional<String> claimedUser() {
         return claimedUser;
     }
 
-    /** The name of the user that was let in; empty for guests. */
+    /** Returns the name of the authenticated user; empty for guests. */
     public String user() {
         return authenticated ? claimedUser.orElseThrow() : "";
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 
 import java.util.List;
 
-/** The v2 API while users and roles of v3 are on. */
+/** Tests v2 authorization, mainly while v3 auth is enabled. */
 @Timeout(60)
 class V2AuthorizerTest {
     private final TestMember member = new TestMember();
@@ -23,7 +23,7 @@ class V2AuthorizerTest {
         member.close();
     }
 
-    /** The users "root", and "u" without any role. */
+    /** Enables v3 auth with the users "root" and "u"; the latter has no role. */
     private void enableV3Auth() {
         Passwords passwords = new Passwords(Passwords.MIN_COST);
         List.of(
@@ -76,7 +76,7 @@ class V2AuthorizerTest {
         assertEquals(401, status("GET /v2/keys/a"));
     }
 
-    /** The v2 users "root" and "x"; the latter has the role "all". */
+    /** Creates the v2 users "root" and "x", the latter with the role "all", and enables v2 auth. */
     private void createV2Accounts(String admin) {
         for (String request :
                 List.of(
@@ -126,7 +126,7 @@ class V2AuthorizerTest {
     void accountsFromAnEarlierPeriodOfV3AuthGrantNothing() {
         enableV3Auth();
         createV2Accounts("@root:r");
-        // Enabling it twice starts no new period, whatever has changed in between.
+        // Enabling auth while it is already enabled must not deactivate existing accounts.
         member.node.propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
         member.node.propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
         assertEquals(200, status("GET@x:2 /v2/keys/"));

@@ -21,7 +21,7 @@ import java.util.List;
 
 /** Fuzz targets for the paths, forms and JSON bodies of the v2 API. */
 class RequestFuzzTest {
-    /** Each line is a PUT with its target and, after a space, its form. */
+    /** Treats each input line as a PUT: the request target, a space and the form. */
     @FuzzTarget(rejects = KeyException.class)
     void keys(byte[] input) {
         var tree = new V2Store();

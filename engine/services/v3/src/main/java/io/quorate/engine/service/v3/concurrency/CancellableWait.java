@@ -6,8 +6,9 @@ import io.grpc.Status;
 import java.util.concurrent.Semaphore;
 
 /**
- * How a call's thread waits for news from other threads without outliving its client. Made in the
- * call's thread; {@link #await} is for one thread, {@link #signals} for any.
+ * Lets a call wait for a signal from other threads, and wakes it if the call is cancelled. Must be
+ * created in the call's context. Only one thread may call {@link #await}; {@link #signals} is
+ * thread-safe.
  */
 final class CancellableWait implements AutoCloseable {
     private final Semaphore signals = new Semaphore(0);
@@ -19,15 +20,16 @@ final class CancellableWait implements AutoCloseable {
         context.addListener(cancellationListener, Runnable::run);
     }
 
-    /** Something has happened that waiting threads may want to look at. */
+    /** Wakes the waiting thread. */
     void signal() {
         signals.release();
     }
 
     /**
-     * Waits for news since the last call.
+     * Blocks until there has been a signal since the previous call.
      *
-     * @throws io.grpc.StatusRuntimeException CANCELLED when nobody waits for the answer any more
+     * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled or the
+     *     thread is interrupted
      */
     void await() {
         try {

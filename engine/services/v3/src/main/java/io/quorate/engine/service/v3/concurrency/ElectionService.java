@@ -27,7 +27,10 @@ import io.quorate.engine.state.watch.WatchStream;
 
 import java.util.Arrays;
 
-/** Elections (EL-*): the leader is whose turn it is, and its value what it proclaims. */
+/**
+ * The Election service. The leader is the head of a {@link LockQueue}, and its proclaimed value is
+ * the value of its key.
+ */
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static final String NOT_LEADER = "election: not leader";
 
@@ -41,7 +44,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         this.responses = responses;
     }
 
-    /** Answers when the caller is elected (EL-01). */
+    /** Joins an election and responds once the caller is elected. */
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
         LockQueue.respond(
@@ -69,7 +72,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 });
     }
 
-    /** The lease has a place already, from an earlier campaign with another value. */
+    /** Updates the value of an entry that the lease created in an earlier campaign. */
     private void updateCandidateValue(LockQueue.Entry entry, byte[] value) {
         try {
             proclaim(entry.key(), entry.createRevisionEquals(), entry.lease(), value);
@@ -80,8 +83,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /**
-     * A candidate whose key goes while it waits is never elected. etcd tells it that it is, and
-     * leaves it to the first proclaim to find out.
+     * Waits until the candidate is elected. A candidate whose key is deleted while it waits is
+     * never elected. etcd reports success in that case, and the candidate's first proclaim then
+     * fails.
      */
     private void await(LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
@@ -94,7 +98,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         }
     }
 
-    /** Changes the value of the leader's key (EL-02). */
+    /** Updates the value of the leader's key. */
     @Override
     public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
         LockQueue.respond(
@@ -121,7 +125,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         return replaced.revision();
     }
 
-    /** Gives the leadership up (EL-05). */
+    /** Gives up the leadership. */
     @Override
     public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
         LockQueue.respond(
@@ -142,7 +146,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         return leader;
     }
 
-    /** Shows the key of the present leader (EL-03). */
+    /** Returns the key of the current leader. */
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
         LockQueue.respond(
@@ -165,8 +169,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /**
-     * Shows each leader from now on (EL-04). Waits in a thread of its own, so that the call's can
-     * hear that the client reads.
+     * Streams the current and all future leaders. Runs on its own thread, so that the call's thread
+     * remains free for flow-control callbacks.
      */
     @Override
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
@@ -178,9 +182,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /**
-     * Tells the leader of an election and what it proclaims, one leader after the other. Goes from
-     * one value to the next without a gap while a leader leads; of leaders that come and go faster
-     * than they are looked for, only the last is told.
+     * Streams the leaders of one election and their proclaimed values. No value of an observed
+     * leader is skipped, but a leader that is replaced before the observer reads the queue again
+     * may be.
      */
     private final class LeaderObserver implements Runnable {
         private final byte[] prefix;
@@ -235,7 +239,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             }
         }
 
-        /** The first events, or null when they are compacted. */
+        /**
+         * Waits for the first events of a watch. Returns null if its start revision is compacted.
+         */
         private WatchMessage.Events firstEvents(WatchQuery query) {
             try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
                 stream.create(0, query);
@@ -244,7 +250,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             }
         }
 
-        /** Tells what a leader proclaims until its key goes. */
+        /** Streams a leader's proclaimed values until its key is deleted. */
         private void follow(byte[] key, long from) {
             try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
                 stream.create(0, WatchQuery.key(key, from));

@@ -24,14 +24,13 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Whose turn it is among keys under a prefix: that of the smallest create revision. Every key hangs
- * on its owner's lease, so an owner that is gone makes room. Locks and elections are made of this,
- * and so are those of other clients with the same scheme (LK-02, LK-03, EL-06).
+ * FIFO wait queue for locks and elections: the keys under a prefix, ordered by create revision.
+ * Each key is attached to its owner's lease, so the entry of a dead owner disappears. Client
+ * libraries use the same key layout and can share a queue with these services.
  *
- * <p>A client that waits watches the key just before its own, so that a turn wakes one client and
- * not all, and its own key: when that goes the client has lost its place, and is told so at once
- * (T14). A turn is granted only when, at one revision, nobody is before the client and its own key
- * is the one that it put.
+ * <p>A waiter watches only its predecessor, which avoids a thundering herd, and its own key, so
+ * that it fails immediately if that is deleted. It reaches the head only if, at a single revision,
+ * it has no predecessor and its key still has the original create revision.
  */
 public final class LockQueue {
     private static final byte[] NONE = {};
@@ -48,14 +47,14 @@ public final class LockQueue {
     }
 
     /**
-     * A place in the queue.
+     * An entry in the queue.
      *
-     * @param key {@code <prefix>/<lease in hex>}
-     * @param createRevisionEquals its create revision, which tells it from a later key of the same
-     *     name
-     * @param revision of the store when it was taken
-     * @param isFirst whether nobody was before it then
-     * @param value of the key, which may have been put by an earlier request for the same lease
+     * @param key {@code <prefix>/<hexadecimal lease ID>}
+     * @param createRevision distinguishes the key from a later one with the same name
+     * @param revision the store revision at which the caller joined
+     * @param isFirst whether the entry was at the head at that revision
+     * @param value the value of the key, which an earlier request with the same lease may have
+     *     written
      */
     record Entry(
             byte[] prefix,
@@ -66,19 +65,19 @@ public final class LockQueue {
             boolean isFirst,
             byte[] value) {}
 
-    /** The place is not there any more: its lease is gone, or somebody deleted the key. */
+    /** Thrown when an entry no longer exists, because its lease ended or its key was deleted. */
     static final class EntryLostException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         EntryLostException() {
-            super("the key in the queue is gone", null, false, false);
+            super("queue key was deleted", null, false, false);
         }
     }
 
     /**
-     * Takes a place, or the one that the lease has already.
+     * Joins the queue, or returns the existing entry of the lease.
      *
-     * @param lease 0 for a new one of a minute (LK-01)
+     * @param lease 0 to grant a new 60-second lease
      */
     Entry join(byte[] name, long lease, byte[] value) {
         long session = lease == 0 ? newSession() : lease;
@@ -116,10 +115,11 @@ public final class LockQueue {
     }
 
     /**
-     * Waits until nobody is before a place; the revision at which that was seen.
+     * Waits until an entry is at the head of the queue.
      *
-     * @throws EntryLostException when the place is gone
-     * @throws io.grpc.StatusRuntimeException CANCELLED when the client is gone
+     * @return the revision at which that was observed
+     * @throws EntryLostException if the entry no longer exists
+     * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled
      */
     long await(Entry entry, CancellableWait wakeup) {
         while (true) {
@@ -175,22 +175,22 @@ public final class LockQueue {
         }
     }
 
-    /** Whether a message of a watch may mean that things are no longer as they were. */
+    /** Returns whether a watch message means that the queue must be read again. */
     static boolean mayHaveChanged(WatchMessage message) {
         return switch (message) {
             case WatchMessage.Events events -> true;
-            // What happened meanwhile cannot be told any more, but the keys can be looked at.
+            // The events are lost, but the keys can be read again.
             case WatchMessage.Compacted compacted -> true;
             case WatchMessage.Closed closed -> throw EtcdError.STOPPED.exception();
             case WatchMessage.Rejected rejected ->
-                    throw new IllegalStateException("a watch was refused: " + rejected.reason());
+                    throw new IllegalStateException("watch was rejected: " + rejected.reason());
             case WatchMessage.Created createRevision -> false;
             case WatchMessage.Canceled canceled -> false;
             case WatchMessage.Progress progress -> false;
         };
     }
 
-    /** Gives a place up; nothing happens when it is gone. The revision after that. */
+    /** Removes an entry if it still exists, and returns the resulting revision. */
     long leave(byte[] key, long createRevision) {
         var delete = new Command.DeleteRangeOp(new Command.DeleteRange(key, NONE, false));
         return txn(new Command.Txn(
@@ -200,17 +200,22 @@ public final class LockQueue {
                 .revision();
     }
 
-    /** As {@link #leave(byte[], long)}, because of a failure that is more important. */
+    /**
+     * Removes an entry after a failure. Errors are added to {@code cause} as suppressed exceptions.
+     */
     void leave(Entry entry, RuntimeException cause) {
         try {
             leave(entry.key, entry.createRevisionEquals);
         } catch (RuntimeException e) {
-            // The lease will see to it.
+            // The key is deleted anyway when its lease expires.
             cause.addSuppressed(e);
         }
     }
 
-    /** Gives the key of a place another value; false when it is gone. */
+    /**
+     * Updates the value of an entry. The transaction does not succeed if the entry no longer
+     * exists.
+     */
     Result.Txn replace(byte[] key, long createRevision, long lease, byte[] value) {
         var put = new Command.PutOp(new Command.Put(key, value, lease, false, false, false));
         return txn(
@@ -220,14 +225,14 @@ public final class LockQueue {
                         List.of()));
     }
 
-    /** Deletes a key, also that of another client. */
+    /** Deletes a key, even if it belongs to another client. */
     Result.DeleteRange delete(byte[] key) {
         var delete = new Command.DeleteRange(key, NONE, false);
         RequestValidator.check(delete);
         return (Result.DeleteRange) node.propose(delete, authenticator.current()).join();
     }
 
-    /** The key whose turn it is, if any. */
+    /** Returns the key at the head of the queue, if any, with a linearizable read. */
     RangeResult head(byte[] prefix) {
         node.readBarrier().join();
         RangeQuery first = first(prefix);
@@ -256,7 +261,10 @@ public final class LockQueue {
         return byCreateRevision(prefix, RangeQuery.Order.ASCEND, 0);
     }
 
-    /** The first of the keys under a prefix, up to a create revision or 0. */
+    /**
+     * Returns a query for the first key under a prefix in create-revision order. A {@code
+     * maxCreateRevision} of 0 means no bound.
+     */
     private static RangeQuery byCreateRevision(
             byte[] prefix, RangeQuery.Order order, long maxCreateRevision) {
         return new RangeQuery(
@@ -274,14 +282,14 @@ public final class LockQueue {
                 maxCreateRevision);
     }
 
-    /** {@code <name>/}. */
+    /** Returns {@code <name>/}. */
     static byte[] prefix(byte[] name) {
         byte[] prefix = Arrays.copyOf(name, name.length + 1);
         prefix[name.length] = '/';
         return prefix;
     }
 
-    /** The end of the range of a prefix, which ends with a slash. */
+    /** Returns the range end of a prefix that ends with a slash. */
     static byte[] prefixEnd(byte[] prefix) {
         byte[] end = prefix.clone();
         end[end.length - 1]++;
@@ -289,7 +297,7 @@ public final class LockQueue {
     }
 
     private static byte[] key(byte[] prefix, long lease) {
-        // As a signed number, because clients that make such keys themselves do so too.
+        // Format the ID as a signed number, as client libraries do.
         String hex = lease < 0 ? "-" + Long.toHexString(-lease) : Long.toHexString(lease);
         byte[] suffix = hex.getBytes(StandardCharsets.US_ASCII);
         byte[] key = Arrays.copyOf(prefix, prefix.length + suffix.length);
@@ -298,8 +306,9 @@ public final class LockQueue {
     }
 
     /**
-     * Answers a call. In etcd these services are clients of the others, and what those refuse loses
-     * its code on the way: it is Unknown, with the text (LK-05, EL-02).
+     * Responds to a call, reporting errors with code {@code UNKNOWN} and their original message. In
+     * etcd, these services are clients of the KV and Lease services, and the status code is lost on
+     * the way.
      */
     static <A> void respond(StreamObserver<A> observer, Supplier<A> work) {
         UnaryCalls.respond(

@@ -10,9 +10,8 @@ import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 
 /**
- * Locks (LK-*). A lock is held as long as its key is there with the create revision that it had;
- * that revision is a fencing token: a transaction that compares it fails once the lock is lost
- * (T14).
+ * The Lock service. A lock is held while its key exists with its original create revision. That
+ * revision is a fencing token: a transaction that compares it fails once the lock is lost.
  */
 public final class LockService extends LockGrpc.LockImplBase {
     private static final byte[] NO_VALUE = {};
@@ -43,7 +42,7 @@ public final class LockService extends LockGrpc.LockImplBase {
                 });
     }
 
-    /** Waits until the key before this one is gone, or this one's lease (LK-03, LK-05). */
+    /** Waits until all earlier keys are deleted, or until this key's lease ends. */
     private long await(LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
             return queue.await(entry, wakeup);
@@ -55,7 +54,7 @@ public final class LockService extends LockGrpc.LockImplBase {
         }
     }
 
-    /** Deletes the key that holds the lock (LK-04). */
+    /** Deletes the key that holds the lock. */
     @Override
     public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
         LockQueue.respond(

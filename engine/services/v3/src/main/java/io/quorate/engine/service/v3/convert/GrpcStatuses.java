@@ -10,7 +10,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/** Failures as gRPC statuses, by the code and the text that clients look up (ER-67). */
+/** Maps failures to gRPC statuses with the exact codes and messages that etcd clients match on. */
 public final class GrpcStatuses {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
     private static final Map<EtcdError, Status> STATUSES = statuses();
@@ -22,8 +22,8 @@ public final class GrpcStatuses {
     }
 
     /**
-     * A failure that is not an answer of the API is a fault of ours: logged, and told without its
-     * inside.
+     * Returns the status for a failure. An unexpected exception is logged and reported as {@code
+     * INTERNAL} without details.
      */
     public static Status status(Throwable failure) {
         return switch (failure) {
@@ -33,7 +33,10 @@ public final class GrpcStatuses {
             case CompletionException wrapper when wrapper.getCause() != null ->
                     status(wrapper.getCause());
             default -> {
-                LOG.log(System.Logger.Level.ERROR, "a request failed unexpectedly", failure);
+                LOG.log(
+                        System.Logger.Level.ERROR,
+                        "request failed with an unexpected exception",
+                        failure);
                 yield Status.INTERNAL.withDescription(
                         "internal error, see the server's log: " + failure.getClass().getName());
             }

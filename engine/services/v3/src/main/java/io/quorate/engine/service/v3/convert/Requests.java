@@ -16,9 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Messages into commands. What a request may hold is {@link
- * io.quorate.engine.state.command.RequestValidator}' to say; only numbers that no command could
- * carry are refused here.
+ * Converts protobuf requests to commands and queries. Only enum values that a command cannot
+ * represent are rejected here; {@link io.quorate.engine.state.command.RequestValidator} does all
+ * other validation.
  */
 public final class Requests {
     private static final Command.Op EMPTY = new Command.EmptyOp();
@@ -26,7 +26,9 @@ public final class Requests {
     private Requests() {}
 
     /**
-     * @throws io.quorate.engine.state.model.EtcdException for an unknown sort (KV-03)
+     * Converts a range request.
+     *
+     * @throws io.quorate.engine.state.model.EtcdException if the sort order or target is unknown
      */
     public static RangeQuery range(RangeRequest request) {
         return new RangeQuery(
@@ -66,7 +68,9 @@ public final class Requests {
     }
 
     /**
-     * @throws io.quorate.engine.state.model.EtcdException for an unknown sort (KV-03)
+     * Converts a transaction.
+     *
+     * @throws io.quorate.engine.state.model.EtcdException if a sort order or target is unknown
      */
     public static Command.Txn txn(TxnRequest request) {
         List<Command.Compare> compares = new ArrayList<>(request.getCompareCount());
@@ -77,7 +81,10 @@ public final class Requests {
                 compares, ops(request.getSuccessList()), ops(request.getFailureList()));
     }
 
-    /** Whether a transaction of ranges is content with this member's state (TX-22). */
+    /**
+     * Returns whether every operation is a serializable range, so that the transaction can use
+     * local state.
+     */
     public static boolean serializable(TxnRequest request) {
         return request.getSuccessList().stream().allMatch(Requests::serializable)
                 && request.getFailureList().stream().allMatch(Requests::serializable);
@@ -116,7 +123,7 @@ public final class Requests {
                 ZeroCopyBytes.of(compare.getValue()));
     }
 
-    /** The getters of an unset member of a union answer 0, which is what TX-14 wants. */
+    /** Returns the numeric operand. An unset {@code oneof} field reads as 0, which matches etcd. */
     private static long number(io.quorate.api.proto.Compare compare) {
         return switch (compare.getTarget()) {
             case VERSION -> compare.getVersion();
@@ -149,8 +156,8 @@ public final class Requests {
     }
 
     /**
-     * etcd takes a compare whose numbers it does not know for one that holds, so that a client
-     * newer than the server has its write done unconditionally. That is refused here.
+     * Returns the error for an unknown enum value in a compare. etcd treats such a compare as true,
+     * which turns a newer client's conditional write into an unconditional one; we reject it.
      */
     private static RuntimeException unknown(String field, int number, Message message) {
         return Status.INVALID_ARGUMENT

@@ -12,7 +12,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.RangeResult;
 
-/** Results into messages. */
+/** Converts state machine results to protobuf responses. */
 public final class Responses {
     private final Node node;
 
@@ -20,7 +20,9 @@ public final class Responses {
         this.node = node;
     }
 
-    /** The header of an answer: this member, its term and the store's revision (SE-27, SE-28). */
+    /**
+     * Returns a response header with the cluster ID, member ID, Raft term and the given revision.
+     */
     public ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder()
                 .setClusterId(node.clusterId())
@@ -50,7 +52,7 @@ public final class Responses {
         return CompactionResponse.newBuilder().setHeader(header(result.revision())).build();
     }
 
-    /** The keys alone. */
+    /** Returns a range response with only the key-value pairs set. */
     public static RangeResponse.Builder keys(RangeResult result) {
         RangeResponse.Builder response = RangeResponse.newBuilder();
         for (io.quorate.engine.state.model.KeyValue kv : result.kvs()) {
@@ -95,8 +97,8 @@ public final class Responses {
     }
 
     /**
-     * One part of a transaction's answer. Inside a transaction a header tells the revision alone,
-     * and that of a nested one nothing (TX-19).
+     * Converts the result of one operation in a transaction. As in etcd, its header has only the
+     * revision, and the header of a nested transaction is empty.
      */
     private static ResponseOp op(Result.OpResult result) {
         ResponseOp.Builder op = ResponseOp.newBuilder();

@@ -4,20 +4,24 @@ import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * Keys and values between protobuf and the state, shared instead of copied. Sound because neither
- * side ever writes into an array that it has handed over or was given.
+ * Converts keys and values between {@link ByteString} and {@code byte[]} without copying. This is
+ * safe because neither protobuf nor the state machine modifies an array once it is shared.
  */
 public final class ZeroCopyBytes {
     private static final byte[] NONE = {};
 
     private ZeroCopyBytes() {}
 
-    /** The array behind a parsed field; a copy when the field is not all of one array. */
+    /**
+     * Returns the backing array of a field, or a copy if the field does not span exactly one array.
+     */
     public static byte[] of(ByteString field) {
         if (field.isEmpty()) {
             return NONE;
@@ -26,7 +30,7 @@ public final class ZeroCopyBytes {
         try {
             UnsafeByteOperations.unsafeWriteTo(field, capture);
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // Whole does no I/O
+            throw new UncheckedIOException(e); // ArrayCapture performs no I/O
         }
         return capture.array != null ? capture.array : field.toByteArray();
     }
@@ -35,10 +39,10 @@ public final class ZeroCopyBytes {
         return bytes.length == 0 ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(bytes);
     }
 
-    /** Keeps the array that it is offered when that array holds the field and nothing else. */
+    /** Captures the backing array if it contains exactly the field's bytes. */
     private static final class ArrayCapture extends ByteOutput {
         private final int size;
-        private byte[] array;
+        private byte @Nullable [] array;
 
         ArrayCapture(int size) {
             this.size = size;

@@ -19,12 +19,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a call must pass before it is served, in etcd's order (GS-12): the cluster knows its version
- * (GS-14), the client's API version is text (GS-11), and there is a leader if the client insists
- * (GS-09).
+ * Checks the preconditions of every call, in etcd's order: the cluster version is known, the
+ * client's API version is valid UTF-8, and there is a leader if the client requires one.
  */
 public final class AdmissionInterceptor implements ServerInterceptor {
-    /** As bytes: as a string, gRPC would have replaced what is not ASCII. */
+    /** Read as bytes, because gRPC's string marshaller would replace non-ASCII characters. */
     private static final Metadata.Key<byte[]> CLIENT_VERSION =
             InternalMetadata.keyOf("client-api-version", new RawMarshaller());
 
@@ -32,7 +31,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
     private static final String UNKNOWN = "unknown";
 
-    /** Clients choose what they call themselves, so their number is bounded. */
+    /** Bounds the metric's cardinality, because clients choose the version string. */
     private static final int MAX_VERSION_LABELS = 100;
 
     private final BooleanSupplier capable;
@@ -42,7 +41,9 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     private final Map<String, Counter> streamCounters = new ConcurrentHashMap<>();
 
     /**
-     * @param capable whether the cluster knows its version
+     * Creates the interceptor.
+     *
+     * @param capable whether the cluster version is known
      * @param hasLeader whether this member knows a leader
      */
     public AdmissionInterceptor(
@@ -76,7 +77,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
     }
 
-    /** Whether the client wants to hear at once when there is no leader (GS-09). */
+    /** Returns whether the client wants to fail fast when there is no leader. */
     static boolean requiresLeader(Metadata headers) {
         return "true".equals(headers.get(HAS_LEADER));
     }
@@ -85,7 +86,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(raw)).toString();
         } catch (CharacterCodingException e) {
-            return null; // the caller's answer says so
+            return null; // the caller rejects the request
         }
     }
 

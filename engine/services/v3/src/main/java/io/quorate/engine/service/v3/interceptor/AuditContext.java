@@ -3,11 +3,13 @@ package io.quorate.engine.service.v3.interceptor;
 import io.grpc.Context;
 import io.grpc.Status;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.function.BiConsumer;
 
 /**
- * What the audit log wants to know of a call that only its service learns. Travels with the call's
- * context, where the call is audited.
+ * Passes information that only the service knows to the audit interceptor. Present in the gRPC
+ * context only if auditing is enabled.
  */
 public final class AuditContext {
     static final Context.Key<AuditContext> KEY = Context.key("call-notes");
@@ -16,26 +18,28 @@ public final class AuditContext {
     private volatile String user;
 
     /**
-     * @param streamAuditor told of a part of a stream, while the stream goes on
+     * Creates the context.
+     *
+     * @param streamAuditor audits an individual request within an open stream
      */
     AuditContext(BiConsumer<Object, Status> streamAuditor) {
         this.streamAuditor = streamAuditor;
     }
 
-    /** The service has found out who calls; the last one counts. */
+    /** Records the authenticated user. The last value wins. */
     static void recordUser(String name) {
         AuditContext context = KEY.get();
         if (context != null) context.user = name;
     }
 
-    /** A request within a stream was let in, or refused. */
+    /** Audits a request within a stream that was accepted or rejected. */
     public static void recordStreamRequest(Object request, Status status) {
         AuditContext context = KEY.get();
         if (context != null) context.streamAuditor.accept(request, status);
     }
 
-    /** Null while nobody has asked. */
-    String user() {
+    /** Returns the user, or null if the service has not authenticated the call. */
+    @Nullable String user() {
         return user;
     }
 }

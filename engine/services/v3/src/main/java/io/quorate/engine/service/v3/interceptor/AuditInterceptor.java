@@ -24,11 +24,13 @@ import io.quorate.engine.service.policy.ClientInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.audit.AuditRecord;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Tells the audit log of calls when they end. It must be inside of the {@link AuthInterceptor}. */
+/** Writes an audit record when a call completes. Must run inside {@link AuthInterceptor}. */
 public final class AuditInterceptor implements ServerInterceptor {
     private final AuditTrail trail;
     private final AuthInterceptor authenticator;
@@ -61,7 +63,7 @@ public final class AuditInterceptor implements ServerInterceptor {
         };
     }
 
-    /** Whether a call failed because of who made it. */
+    /** Returns whether a call failed authentication or authorization. */
     private static boolean isDenied(Status status) {
         return switch (status.getCode()) {
             case PERMISSION_DENIED, UNAUTHENTICATED -> true;
@@ -69,12 +71,12 @@ public final class AuditInterceptor implements ServerInterceptor {
         };
     }
 
-    /** A call that is told once, with its first request. */
+    /** A call that is audited once, with its first request message. */
     private final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         final AuditContext auditContext = new AuditContext(this::audit);
         private final Context context;
         private final AtomicBoolean completed = new AtomicBoolean();
-        volatile Q request;
+        volatile @Nullable Q request;
         private volatile A response;
 
         AuditedCall(ServerCall<Q, A> call, Context context) {
@@ -99,7 +101,9 @@ public final class AuditInterceptor implements ServerInterceptor {
         }
 
         /**
-         * @param message null for a call that ended before its request came
+         * Writes an audit record.
+         *
+         * @param message the request; null if the call ended before it arrived
          */
         private void audit(Object message, Status status) {
             String method = getMethodDescriptor().getFullMethodName();
@@ -132,7 +136,10 @@ public final class AuditInterceptor implements ServerInterceptor {
                             error == null ? "" : AuditTargets.truncate(error)));
         }
 
-        /** Some calls are refused before their service asks for it. */
+        /**
+         * Returns the user name, resolving it here if the call was rejected before the service did
+         * so.
+         */
         private String user() {
             String known = auditContext.user();
             if (known != null) return known;

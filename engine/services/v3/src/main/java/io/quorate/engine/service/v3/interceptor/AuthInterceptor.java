@@ -19,9 +19,11 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Finds the user of a call by the token in the metadata (GS-10), or else by the name in the
- * client's certificate where that counts (SE-104). Either travels with the call's context; the
- * service asks here when it matters, since tokens end and roles change while a stream goes on.
+ * Identifies the user of a call by its token or, if certificate authentication is enabled, by the
+ * common name of its client certificate.
+ *
+ * <p>The interceptor only stores the credentials in the gRPC context. Services resolve them at the
+ * time of use, because tokens expire and roles change during long-lived streams.
  */
 public final class AuthInterceptor implements ServerInterceptor {
     private static final Context.Key<String> TOKEN = Context.key("token");
@@ -34,7 +36,10 @@ public final class AuthInterceptor implements ServerInterceptor {
 
     private static final Context.Key<X509Certificate> CERTIFICATE = Context.key("certificate");
 
-    /** Of a gateway, which has a certificate of its own and calls for somebody else (SE-105). */
+    /**
+     * Marks a request from a gRPC gateway, whose certificate identifies the gateway and not the
+     * user.
+     */
     private static final Metadata.Key<String> GATEWAY_HEADER =
             Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -42,7 +47,9 @@ public final class AuthInterceptor implements ServerInterceptor {
     private final Function<X509Certificate, Optional<String>> certificateUser;
 
     /**
-     * @param certificateUser the user whom a certificate names; empty where it names nobody
+     * Creates the interceptor.
+     *
+     * @param certificateUser maps a client certificate to a user name, if it identifies one
      */
     public AuthInterceptor(Node node, Function<X509Certificate, Optional<String>> certificateUser) {
         this.node = node;
@@ -85,10 +92,10 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
 
     /**
-     * The caller as of now; nobody without token and name, or while auth is off. May wait until
-     * this member has heard of the token (SE-101).
+     * Returns the current caller, which is anonymous if there are no credentials or auth is
+     * disabled. May block until this member has applied the entry that issued the token.
      *
-     * @throws java.util.concurrent.CompletionException with INVALID_AUTH_TOKEN
+     * @throws java.util.concurrent.CompletionException with cause {@code INVALID_AUTH_TOKEN}
      */
     public Caller current() {
         Caller caller = resolveCaller();
@@ -97,16 +104,17 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
 
     /**
-     * As {@link #current}, after this member has applied every acknowledged change of users and
-     * roles. For proposals whose auth revision is not checked when they are applied: etcd does not
-     * check it either, so the check must precede the proposal. Needs a quorum while auth is on.
+     * Like {@link #current}, but first waits until this member has applied every acknowledged
+     * change to users and roles. Use this for proposals whose auth revision is not checked at apply
+     * time (etcd does not check it either), so that the check precedes the proposal. Requires a
+     * quorum while auth is enabled.
      */
     public Caller linearizable() {
         if (auth().enabled()) node.readBarrier().join();
         return current();
     }
 
-    /** As {@link #requireRoot}, by {@link #linearizable}. */
+    /** Like {@link #requireRoot}, but resolves the caller with {@link #linearizable}. */
     public void requireRootToPropose() {
         Caller caller = linearizable();
         auth().requireRoot(caller);
@@ -127,25 +135,25 @@ public final class AuthInterceptor implements ServerInterceptor {
         return node.authentication().caller(token).join();
     }
 
-    /** What the caller shows, for a member that judges by itself; empty for nothing. */
+    /** Returns the caller's token, for forwarding to another member; empty if there is none. */
     public String token() {
         String token = TOKEN.get();
         return token == null ? "" : token;
     }
 
-    /** The users and roles of now. */
+    /** Returns the current users and roles. */
     public AuthState auth() {
         return node.state().auth();
     }
 
-    /** The caller's token must be good, whatever its rights (SE-93). */
+    /** Requires an authenticated user while auth is enabled, regardless of permissions. */
     public void requireUser() {
         if (auth().enabled()) {
             auth().requireUser(current());
         }
     }
 
-    /** The caller of what only root may do (SE-92). */
+    /** Requires the root role and returns the caller. */
     public Caller requireRoot() {
         Caller caller = current();
         auth().requireRoot(caller);

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a learner serves (GS-13): reads that need no agreement, its status, and snapshots. Clients
- * are to turn to another member for the rest.
+ * Restricts a learner to serializable reads, status and snapshots. Clients must send other requests
+ * to a voting member.
  */
 public final class LearnerInterceptor implements ServerInterceptor {
     private static final Set<String> ALLOWED_METHODS =
@@ -29,7 +29,9 @@ public final class LearnerInterceptor implements ServerInterceptor {
     private final BooleanSupplier isLearner;
 
     /**
-     * @param isLearner whether this member is one now
+     * Creates the interceptor.
+     *
+     * @param isLearner whether this member is currently a learner
      */
     public LearnerInterceptor(BooleanSupplier isLearner) {
         this.isLearner = isLearner;
@@ -53,7 +55,7 @@ public final class LearnerInterceptor implements ServerInterceptor {
         call.close(GrpcStatuses.status(EtcdError.NOT_SUPPORTED_FOR_LEARNER), new Metadata());
     }
 
-    /** Lets no request by that needs the leader. */
+    /** Rejects linearizable range requests, which need the leader. */
     private static final class SerializableOnlyListener<Q>
             extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;

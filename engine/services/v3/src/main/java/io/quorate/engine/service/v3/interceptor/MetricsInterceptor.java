@@ -18,6 +18,8 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.WatchGrpc;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,19 +28,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * Counts calls and messages by method (ME-37, ME-38), under the names and labels that Go's gRPC
- * servers have and etcd's alerts read. Every row exists from the start, so a rate over it has a
- * beginning.
+ * Counts calls and messages per method, with the metric names and labels of Go's gRPC servers,
+ * which etcd's alerts use. All series are registered up front, so that rates have a zero baseline.
  */
 public final class MetricsInterceptor implements ServerInterceptor {
-    /** Prometheus' default buckets, in seconds. */
+    /** The default Prometheus buckets, in seconds. */
     private static final double[] BUCKETS = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
 
     private final Map<String, MethodMetrics> byMethod = new HashMap<>();
     private final LongSupplier nanoClock;
 
     /**
-     * @param recordLatency whether to observe how long calls take
+     * Registers the metrics of all methods.
+     *
+     * @param recordLatency whether to record a latency histogram
      */
     public MetricsInterceptor(
             List<ServerServiceDefinition> services,
@@ -81,7 +84,8 @@ public final class MetricsInterceptor implements ServerInterceptor {
 
             @Override
             public void onComplete() {
-                // One that the service did not end was ended for a request that cannot be read.
+                // If the service did not close the call, the transport did, because a request was
+                // unreadable.
                 if (metered.handled(Status.INTERNAL)) {
                     methodMetrics.countFailure("receive");
                 }
@@ -90,14 +94,17 @@ public final class MetricsInterceptor implements ServerInterceptor {
         };
     }
 
-    /** The client's own wish, or why the connection could not go on with the call. */
+    /**
+     * Returns the transport failure that cancelled the call, or {@code CANCELLED} if the client
+     * did.
+     */
     private static Status cancellationStatus() {
         return Context.current().cancellationCause() instanceof StatusRuntimeException cause
                 ? cause.getStatus()
                 : Status.CANCELLED;
     }
 
-    /** A call that reports what is sent, and its end, once. */
+    /** A call that counts its sent messages and, once, its completion. */
     private final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final MethodMetrics methodMetrics;
         private final long startNanos;
@@ -126,7 +133,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             super.close(status, trailers);
         }
 
-        /** Counts the end of the call, the first time. */
+        /** Counts the completion of the call. Returns false if it was already counted. */
         boolean handled(Status status) {
             if (!ended.compareAndSet(false, true)) {
                 return false;
@@ -139,9 +146,9 @@ public final class MetricsInterceptor implements ServerInterceptor {
         }
     }
 
-    /** The rows of one method. */
+    /** The metrics of one method. */
     private static final class MethodMetrics {
-        /** Name that a stream has where its failures are counted (ME-28). */
+        /** The {@code API} label of the streams whose failures are counted, by method name. */
         private static final Map<String, String> STREAM_LABELS =
                 Map.of(
                         WatchGrpc.getWatchMethod().getFullMethodName(),
@@ -151,16 +158,16 @@ public final class MetricsInterceptor implements ServerInterceptor {
 
         private final MetricRegistry metrics;
 
-        /** Null for a call whose failures are not counted. */
-        private final String streamLabel;
+        /** Null if failures of this method are not counted. */
+        private final @Nullable String streamLabel;
 
         final Counter started;
         final Counter received;
         final Counter sent;
         final Counter[] handled = new Counter[Status.Code.values().length];
 
-        /** Null unless durations are wanted. */
-        final Histogram seconds;
+        /** Null unless latency is recorded. */
+        final @Nullable Histogram seconds;
 
         MethodMetrics(
                 MethodDescriptor<?, ?> method, boolean recordLatency, MetricRegistry metrics) {
@@ -205,7 +212,10 @@ public final class MetricsInterceptor implements ServerInterceptor {
                             : null;
         }
 
-        /** The stream broke, and not by the client's wish. Counted from the first one on. */
+        /**
+         * Counts a stream failure that the client did not initiate. The series is created on the
+         * first failure.
+         */
         void countFailure(String type) {
             if (streamLabel != null) {
                 metrics.counter(
@@ -233,11 +243,11 @@ public final class MetricsInterceptor implements ServerInterceptor {
                 case CLIENT_STREAMING -> "client_stream";
                 case SERVER_STREAMING -> "server_stream";
                 case BIDI_STREAMING -> "bidi_stream";
-                case UNKNOWN -> throw new IllegalArgumentException("a method without a type");
+                case UNKNOWN -> throw new IllegalArgumentException("unknown method type");
             };
         }
 
-        /** NOT_FOUND is NotFound there, and CANCELLED has one L. */
+        /** Returns Go's name for a status code, such as {@code NotFound} or {@code Canceled}. */
         private static String goName(Status.Code code) {
             if (code == Status.Code.OK) {
                 return "OK";

@@ -18,13 +18,14 @@ import io.quorate.engine.service.policy.RequestLimiter.Permit;
 import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
 import io.quorate.engine.state.model.EtcdError;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * Holds calls back that are over a limit, and refuses those that waited in vain. Renewals of
- * leases, locks and elections pass at any time, as do watches and all that operators do. It must be
- * inside of the {@link AuthInterceptor}.
+ * Applies the rate limits to KV and lease requests. Lease renewals, locks, elections, watches and
+ * administrative requests are exempt. Must run inside {@link AuthInterceptor}.
  */
 public final class RateLimitInterceptor implements ServerInterceptor {
     private static final Set<String> LIMITED_METHODS =
@@ -38,7 +39,7 @@ public final class RateLimitInterceptor implements ServerInterceptor {
                     LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName(),
                     LeaseGrpc.getLeaseLeasesMethod().getFullMethodName());
 
-    /** In the words that etcd has for a member with too much to do. */
+    /** Uses the message that etcd returns when it is overloaded. */
     private static final Status TOO_MANY_REQUESTS =
             Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.TOO_MANY_REQUESTS.message());
 
@@ -58,7 +59,7 @@ public final class RateLimitInterceptor implements ServerInterceptor {
         }
         LimitedCall<Q, A> limited = new LimitedCall<>(call);
         return new SimpleForwardingServerCallListener<>(next.startCall(limited, headers)) {
-            private Q request;
+            private @Nullable Q request;
 
             @Override
             public void onMessage(Q message) {
@@ -66,10 +67,13 @@ public final class RateLimitInterceptor implements ServerInterceptor {
                 super.onMessage(message);
             }
 
-            /** The work begins here, so a client that is slow to end its request holds no place. */
+            /**
+             * Admits the request here, where processing starts, so that a client that is slow to
+             * half-close does not hold a concurrency slot.
+             */
             @Override
             public void onHalfClose() {
-                // The service itself answers a call that has no request, or more than one.
+                // The service itself rejects a call with no request or more than one.
                 if (request == null
                         || limited.ended
                         || limited.admit(limiter.acquire(new GrpcRequestInfo(request)))) {
@@ -93,16 +97,18 @@ public final class RateLimitInterceptor implements ServerInterceptor {
         };
     }
 
-    /** What a call is measured by; its user is looked for when a limit wants to know it. */
+    /** Describes a request to the limiter. The user is resolved lazily. */
     private final class GrpcRequestInfo implements RequestInfo {
         private final MessageLite request;
-        private String user;
+        private @Nullable String user;
 
         GrpcRequestInfo(Object request) {
             this.request = (MessageLite) request;
         }
 
-        /** Empty too for a client that the service will turn away. */
+        /**
+         * Also returns an empty string for invalid credentials, which the service rejects later.
+         */
         @Override
         public String user() {
             if (user == null) {
@@ -131,14 +137,14 @@ public final class RateLimitInterceptor implements ServerInterceptor {
             return request.getSerializedSize();
         }
 
-        /** Each lock and each election begins with a lease. */
+        /** Lease grants have priority, because every lock and election starts with one. */
         @Override
         public boolean hasPriority() {
             return request instanceof LeaseGrantRequest;
         }
     }
 
-    /** A call whose answers count, and which ends once. */
+    /** A call that charges its responses to the limiter and releases its permit on completion. */
     private static final class LimitedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private volatile Optional<Permit> permit = Optional.empty();
         private volatile boolean ended;
@@ -160,7 +166,7 @@ public final class RateLimitInterceptor implements ServerInterceptor {
             super.close(status, trailers);
         }
 
-        /** Whether the limits have let it in. */
+        /** Stores the permit and returns whether the request was admitted. */
         boolean admit(Optional<Permit> granted) {
             permit = granted;
             if (ended) end();

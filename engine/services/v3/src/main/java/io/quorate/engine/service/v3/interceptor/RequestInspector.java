@@ -53,11 +53,11 @@ import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
- * What requests are about. Each kind of request names here what may be told of it, so that no value
- * and no password gets out by a field that is new.
+ * Classifies requests and extracts the keys and other objects that they refer to. Fields are listed
+ * explicitly per request type, so a new field cannot leak a value or a password into the audit log.
  */
 final class RequestInspector {
-    /** Calls that change nothing, whatever they ask for. All others count as changes. */
+    /** Methods that never modify state. All others count as writes. */
     private static final Set<String> READ_ONLY_METHODS =
             Set.of(
                     KVGrpc.getRangeMethod().getFullMethodName(),
@@ -85,10 +85,10 @@ final class RequestInspector {
     private RequestInspector() {}
 
     /**
-     * Whether a call changes something, or would if it were done.
+     * Returns whether a call modifies state, or would if it succeeded.
      *
-     * @param method gRPC's full name of it
-     * @param request null for a call that ended before its request came
+     * @param method the full gRPC method name
+     * @param request null if the call ended before the request arrived
      */
     static boolean isWrite(String method, Object request) {
         return switch (request) {
@@ -98,7 +98,7 @@ final class RequestInspector {
         };
     }
 
-    /** The operations of both branches, those of nested transactions too. */
+    /** Returns the operations of both branches, including those of nested transactions. */
     private static Stream<RequestOp> ops(TxnRequest txn) {
         return Stream.of(txn.getSuccessList(), txn.getFailureList())
                 .flatMap(List::stream)
@@ -106,9 +106,9 @@ final class RequestInspector {
     }
 
     /**
-     * Whether a call reads or writes keys for which this holds.
+     * Returns whether a request reads or writes a key range that matches a predicate.
      *
-     * @param predicate gets a key and the end of its range, which is empty for a single key
+     * @param predicate receives the key and the range end, which is empty for a single key
      */
     static boolean anyKey(Object request, BiPredicate<ByteString, ByteString> predicate) {
         return switch (request) {
@@ -131,9 +131,9 @@ final class RequestInspector {
     }
 
     /**
-     * What a request is about, for the audit log.
+     * Returns the audit targets of a request.
      *
-     * @param request null for a call that ended before its request came
+     * @param request null if the call ended before the request arrived
      */
     static AuditTargets targets(Object request) {
         return targets(request, new AuditTargets());
@@ -145,7 +145,7 @@ final class RequestInspector {
             case PutRequest put -> key(targets, put.getKey());
             case DeleteRangeRequest delete -> keys(targets, delete.getKey(), delete.getRangeEnd());
             case TxnRequest txn -> {
-                // Writes come first, as there may be no room for all.
+                // Writes come first, because the number of targets is limited.
                 ops(txn).sorted(Comparator.comparing(RequestOp::hasRequestRange))
                         .forEach(op -> targets(operation(op), targets));
                 yield targets;

@@ -11,6 +11,8 @@ import io.grpc.Status;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,9 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Ends the open streams of clients that insist on a leader, once there has been none for three
- * election timeouts (GS-09): such a client would rather watch at a member that is not cut off.
- * Looks for the leader only while there are such streams.
+ * Closes the streams of clients that require a leader once there has been none for three election
+ * timeouts, so that they can reconnect to a member that is not partitioned. Polls for the leader
+ * only while such streams are open.
  */
 public final class RequireLeaderInterceptor implements ServerInterceptor {
     private static final int MAX_LEADERLESS_TIMEOUTS = 3;
@@ -32,14 +34,16 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     private final long timeoutNanos;
     private final ScheduledExecutorService timer;
 
-    /** Guarded by this, as is what follows. */
+    /** Guarded by this, as are the following fields. */
     private final Set<GuardedCall<?, ?>> calls = new HashSet<>();
 
-    private ScheduledFuture<?> periodicCheck;
+    private @Nullable ScheduledFuture<?> periodicCheck;
     private int leaderlessChecks;
 
     /**
-     * @param timeoutNanos election timeout
+     * Creates the interceptor.
+     *
+     * @param timeoutNanos the election timeout
      */
     public RequireLeaderInterceptor(
             BooleanSupplier hasLeader, long timeoutNanos, ScheduledExecutorService timer) {
@@ -89,7 +93,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
         }
     }
 
-    /** Once for each election timeout. */
+    /** Runs once per election timeout. */
     void checkLeader() {
         List<GuardedCall<?, ?>> toClose = List.of();
         synchronized (this) {
@@ -98,12 +102,12 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
                 toClose = new ArrayList<>(calls);
             }
         }
-        // On threads of their own: a client that does not read may hold up the end of its call.
+        // Use one thread per call, because closing may block on a client that does not read.
         toClose.forEach(
                 call -> Thread.ofVirtual().name("leader-lost").start(call::closeWithNoLeader));
     }
 
-    /** A call that somebody else than its handler may end; after that the handler is not heard. */
+    /** A call that another thread may close. After that, the handler's messages are discarded. */
     private static final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private boolean closed;
 
@@ -111,7 +115,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
             super(call);
         }
 
-        /** The handler learns it by its listener's onComplete. */
+        /** Closes the call. The handler is notified through its listener's {@code onComplete}. */
         synchronized void closeWithNoLeader() {
             close(GrpcStatuses.status(EtcdError.NO_LEADER), new Metadata());
         }

@@ -19,8 +19,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Logs unary calls that took long (GS-17): which method, for whom, how large. Keys and values are
- * the clients' business and stay out of the log.
+ * Logs slow unary calls with their method, client address and message sizes. Keys and values are
+ * never logged.
  */
 public final class SlowRequestInterceptor implements ServerInterceptor {
     private final long thresholdNanos;
@@ -50,7 +50,7 @@ public final class SlowRequestInterceptor implements ServerInterceptor {
         };
     }
 
-    /** A unary call: one request, one answer, and an end, told by one thread at a time. */
+    /** Times a unary call. Accessed by one thread at a time. */
     private final class TimedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final long startNanos;
         private int requestBytes;

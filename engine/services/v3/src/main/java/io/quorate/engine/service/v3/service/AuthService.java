@@ -55,8 +55,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Users and roles (AU-*). Every request becomes an {@link AuthCommand}; the right to it is checked
- * when it is applied. Passwords end here: the log has hashes alone.
+ * The Auth service. Every request becomes an {@link AuthCommand}, which is authorized when it is
+ * applied. Passwords are hashed here, so the Raft log never contains them in plain text.
  */
 public final class AuthService extends AuthGrpc.AuthImplBase {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -91,7 +91,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthDisableResponse.newBuilder().setHeader(header).build());
     }
 
-    /** Answers to any caller whether auth is on (AU-03). */
+    /** Reports whether auth is enabled. Requires no authentication. */
     @Override
     public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
         UnaryCalls.respond(
@@ -106,7 +106,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 });
     }
 
-    /** Gives a token for a name and its password (AU-04). */
+    /** Verifies a user name and password, and returns a token. */
     @Override
     public void authenticate(
             AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
@@ -121,7 +121,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthCommand.Authenticate command = node.authentication().authenticate(user);
             var result = (Result.Authenticated) node.propose(command).join();
             String token = node.authentication().token(command, result);
-            // The password may have been changed while it was checked.
+            // The password may have changed while it was being verified.
             if (checkedState.revision() == authenticator.auth().revision()) {
                 return AuthenticateResponse.newBuilder()
                         .setHeader(responses.header(result.revision()))
@@ -148,7 +148,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         }
     }
 
-    /** Adds a user; an empty password is one too (AU-05, SE-112). */
+    /** Adds a user. An empty password is a valid password. */
     @Override
     public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
         UnaryCalls.respond(
@@ -162,7 +162,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 });
     }
 
-    /** Lists the roles of a user (AU-07). */
+    /** Returns the roles of a user. */
     @Override
     public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
         UnaryCalls.respond(
@@ -176,7 +176,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 });
     }
 
-    /** Lists the users (AU-08). */
+    /** Lists the users. */
     @Override
     public void userList(
             AuthUserListRequest request, StreamObserver<AuthUserListResponse> observer) {
@@ -200,7 +200,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
     }
 
-    /** Gives a user another password (AU-10). */
+    /** Changes the password of a user. */
     @Override
     public void userChangePassword(
             AuthUserChangePasswordRequest request,
@@ -246,7 +246,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
     }
 
-    /** Lists the permissions of a role (AU-14). */
+    /** Returns the permissions of a role. */
     @Override
     public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> observer) {
         UnaryCalls.respond(
@@ -263,7 +263,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 });
     }
 
-    /** Lists the roles (AU-08). */
+    /** Lists the roles. */
     @Override
     public void roleList(
             AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> observer) {
@@ -287,7 +287,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
     }
 
-    /** Gives a role a permission for a range of keys (AU-16). */
+    /** Grants a role a permission on a key range. */
     @Override
     public void roleGrantPermission(
             AuthRoleGrantPermissionRequest request,
@@ -306,7 +306,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
     }
 
-    /** Takes the permission for a range of keys from a role (AU-18). */
+    /** Revokes a role's permission on a key range. */
     @Override
     public void roleRevokePermission(
             AuthRoleRevokePermissionRequest request,
@@ -335,7 +335,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         UnaryCalls.respond(observer, () -> toResponse.apply(update(command)));
     }
 
-    /** Makes a change, whose answer is a header alone (AU-20). */
+    /** Proposes a command whose response consists only of a header. */
     private ResponseHeader update(AuthCommand command) {
         return responses.header(propose(command).revision());
     }

@@ -26,9 +26,12 @@ import io.quorate.engine.state.model.EtcdError;
 import java.time.InstantSource;
 import java.util.List;
 
-/** The members (CL-*). */
+/** The Cluster service, which lists and reconfigures the members. */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-    /** Headers of this service tell no revision: the members do not depend on the keys (CL-12). */
+    /**
+     * Response headers of this service have no revision, because membership is independent of the
+     * key space.
+     */
     private static final long NO_REVISION = 0;
 
     private final Node node;
@@ -37,7 +40,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final InstantSource clock;
 
     /**
-     * @param clock makes the ids of new members differ from those of old ones with the same URLs
+     * Creates the service.
+     *
+     * @param clock makes the ID of a new member differ from that of an earlier member with the same
+     *     URLs
      */
     public ClusterService(
             Node node, AuthInterceptor authenticator, Responses responses, InstantSource clock) {
@@ -47,7 +53,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         this.clock = clock;
     }
 
-    /** Adds a member, also as a learner (CL-01 to CL-06). */
+    /** Adds a voting member or a learner. */
     @Override
     public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> observer) {
         UnaryCalls.respond(
@@ -68,7 +74,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 });
     }
 
-    /** Removes a member (CL-07). */
+    /** Removes a member. */
     @Override
     public void memberRemove(
             MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> observer) {
@@ -84,7 +90,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 });
     }
 
-    /** Gives a member other peer URLs (CL-08). */
+    /** Changes the peer URLs of a member. */
     @Override
     public void memberUpdate(
             MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> observer) {
@@ -101,7 +107,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 });
     }
 
-    /** Makes a learner a voter, when it has nearly all of the leader's log (CL-10, CL-11). */
+    /** Promotes a learner that has nearly caught up with the leader's log. */
     @Override
     public void memberPromote(
             MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
@@ -120,7 +126,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 });
     }
 
-    /** Lists the members; one that has not started has no name yet (CL-09, CL-14). */
+    /** Lists the members. A member that has not started yet has an empty name. */
     @Override
     public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
         UnaryCalls.respond(
@@ -145,7 +151,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         return node.state().members().stream().map(ClusterService::member).toList();
     }
 
-    /** The URLs in ascending order, as etcd keeps them (CL-02). */
+    /** Validates peer URLs and sorts them, as etcd does. */
     private static List<String> validatedUrls(List<String> peerUrls) {
         try {
             return RequestValidator.peerUrls(peerUrls);

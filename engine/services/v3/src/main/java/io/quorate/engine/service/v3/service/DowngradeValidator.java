@@ -7,33 +7,37 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Which release a cluster may go back to (MA-19, MA-22). */
+/** Validates the target version of a cluster downgrade. */
 final class DowngradeValidator {
-    /** A semantic version, or one without the patch number. */
+    /** A semantic version whose patch number is optional. */
     private static final Pattern VERSION =
             Pattern.compile("(\\d{1,9})\\.(\\d{1,9})(\\.\\d{1,9}([-+][0-9A-Za-z.+-]+)?)?");
 
     private DowngradeValidator() {}
 
-    /** A release, of which cluster versions keep two numbers. */
+    /** A cluster version, which has only a major and a minor number. */
     record Version(int major, int minor) {
-        /** Such as {@code 3.6.0}. */
+        /** Returns the version in the form {@code 3.6.0}. */
         String text() {
             return major + "." + minor + ".0";
         }
     }
 
     /**
-     * @throws io.quorate.engine.state.model.EtcdException WRONG_DOWNGRADE_VERSION
+     * Parses a target version.
+     *
+     * @throws io.quorate.engine.state.model.EtcdException {@code WRONG_DOWNGRADE_VERSION} if it is
+     *     malformed
      */
     static Version parseTarget(String text) {
         return tryParse(text).orElseThrow(EtcdError.WRONG_DOWNGRADE_VERSION::exception);
     }
 
     /**
-     * {@code 3.7} of {@code 3.7.0}.
+     * Returns the cluster version without its patch number, such as {@code 3.7}.
      *
-     * @throws io.quorate.engine.state.model.EtcdException NO_CLUSTER_VERSION
+     * @throws io.quorate.engine.state.model.EtcdException {@code NO_CLUSTER_VERSION} if it is not
+     *     known yet
      */
     static String majorMinor(Optional<String> clusterVersion) {
         Version version = parseClusterVersion(clusterVersion);
@@ -41,10 +45,11 @@ final class DowngradeValidator {
     }
 
     /**
-     * One minor release back, and one downgrade at a time.
+     * Checks that the target is exactly one minor version back and that no downgrade is in
+     * progress.
      *
-     * @throws io.quorate.engine.state.model.EtcdException INVALID_DOWNGRADE_TARGET, then
-     *     DOWNGRADE_IN_PROCESS
+     * @throws io.quorate.engine.state.model.EtcdException {@code INVALID_DOWNGRADE_TARGET} or
+     *     {@code DOWNGRADE_IN_PROCESS}, checked in that order
      */
     static void check(Version target, Optional<String> clusterVersion, DowngradeInfo inProgress) {
         Version current = parseClusterVersion(clusterVersion);

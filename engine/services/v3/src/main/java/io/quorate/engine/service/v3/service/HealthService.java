@@ -11,8 +11,8 @@ import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.health.HealthListResponse;
 
 /**
- * A server that answers is serving (GS-15). The server as a whole, named "", is all there is to ask
- * about.
+ * The gRPC health service. Reports {@code SERVING} whenever it can respond. The only known service
+ * name is the empty string, which denotes the whole server.
  */
 public final class HealthService extends HealthGrpc.HealthImplBase {
     private static final String WHOLE_SERVER = "";
@@ -41,7 +41,9 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
                                 .build());
     }
 
-    /** Stays open: the health service's protocol has the client wait for changes. */
+    /**
+     * Sends the current status and keeps the stream open, as the health checking protocol requires.
+     */
     @Override
     public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
         ((ServerCallStreamObserver<HealthCheckResponse>) observer).setOnCancelHandler(() -> {});

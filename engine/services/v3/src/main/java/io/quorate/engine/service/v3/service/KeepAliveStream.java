@@ -39,11 +39,16 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private boolean halfClosed;
     private boolean ended;
 
-    /** Whether a request was rejected, so that later ones are ignored. Listener callbacks only. */
+    /**
+     * Whether a request was rejected, in which case later ones are ignored. Confined to the
+     * listener callbacks.
+     */
     private boolean rejected;
 
     /**
-     * @param renew starts the renewal of a lease; called in the RPC's context; may throw
+     * Creates the stream.
+     *
+     * @param renew starts the renewal of a lease; called in the RPC's context, and may throw
      */
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> observer,
@@ -69,7 +74,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         synchronized (this) {
             inFlight.add(response);
         }
-        // On the leader most renewals complete at once and need no other thread.
+        // On the leader, most renewals complete immediately and need no thread hand-off.
         if (response.isDone()) send();
         else response.whenComplete((done, failure) -> sender.schedule());
     }

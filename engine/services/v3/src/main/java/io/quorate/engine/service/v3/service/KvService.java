@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Keys and values (KV-*, TX-*). A request is checked, becomes a command or a query, and the result
- * becomes the answer; what a command means is decided by the state alone.
+ * The KV service. Validates each request, converts it to a command or a query, and converts the
+ * result to a response. The semantics are defined entirely by the state machine.
  */
 public final class KvService extends KVGrpc.KVImplBase {
     private final Node node;
@@ -133,9 +133,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 });
     }
 
-    /**
-     * Does a transaction. Without a write in either branch the log has nothing to learn (TX-22).
-     */
+    /** Executes a transaction. A read-only transaction bypasses the Raft log. */
     private Result.Txn txn(TxnRequest request) {
         Command.Txn txn = Requests.txn(request);
         RequestValidator.check(txn, settings.maxTxnOps());
@@ -161,8 +159,9 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     /**
-     * A read for a caller that has the right to it. The check afterwards is for callers that have
-     * lost it meanwhile, and whose read might have seen what came after that.
+     * Runs a read after checking the caller's permission. Afterwards checks that the auth revision
+     * is unchanged, because the read might otherwise have seen data written after the permission
+     * was revoked.
      */
     private <T> T authorizedRead(Consumer<Caller> check, Supplier<T> read) {
         Caller caller = authenticator.current();
@@ -173,8 +172,8 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     /**
-     * Whether the client has given the call up (KV-24). The context tells at once; the observer of
-     * some servers only when the call's thread is free to hear it.
+     * Returns a check for client cancellation. The context reflects it immediately; with some
+     * servers, the observer does so only once the call's thread is idle.
      */
     private static BooleanSupplier cancellation(StreamObserver<?> observer) {
         Context context = Context.current();
@@ -182,7 +181,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         return () -> context.isCancelled() || call.isCancelled();
     }
 
-    /** Waits until a linearizable read may begin; a serializable one may at once (KV-21, KV-22). */
+    /** Waits for the ReadIndex unless the read is serializable. */
     private void awaitReadable(boolean serializable) {
         if (!serializable) {
             node.readBarrier().join();

@@ -28,9 +28,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Leases (LE-*). */
+/** The Lease service. */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-    /** The TTL of a lease that is not there (LE-10). */
+    /** The TTL reported for a lease that does not exist. */
     private static final long TTL_NOT_FOUND = -1;
 
     private final Node node;
@@ -90,7 +90,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) {
         Caller caller = requireUser();
-        // The keys of a lease are shown to callers that may read them all (LE-14).
+        // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
             authenticator.auth().requireReads(caller, node.state().leaseKeys(request.getID()));
         }
@@ -103,7 +103,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         .setGrantedTTL(time.map(LeaseTimeToLive::grantedTtl).orElse(0L));
         if (request.getKeys()) {
             List<byte[]> keys = node.state().leaseKeys(request.getID());
-            // Keys may have come since, and rights gone.
+            // Keys may have been attached, or permissions revoked, in the meantime.
             authenticator.auth().requireReads(caller, keys);
             authenticator.auth().requireCurrentRevision(caller);
             keys.forEach(key -> response.addKeys(ZeroCopyBytes.of(key)));
@@ -126,7 +126,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 });
     }
 
-    /** The caller of what every user may do (SE-93). */
+    /** Returns the caller, who must be authenticated but needs no particular permission. */
     private Caller requireUser() {
         Caller caller = authenticator.current();
         authenticator.auth().requireUser(caller);
@@ -139,7 +139,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return caller;
     }
 
-    /** As in etcd, a caller that may not read a key hears of no lease. */
+    /**
+     * Requires read permission on the keys of all leases. As in etcd, one unreadable key fails the
+     * whole request.
+     */
     private void requireReads(Caller caller, List<Long> leases) {
         AuthState auth = authenticator.auth();
         if (!auth.enabled()) {
@@ -151,7 +154,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         authenticator.auth().requireCurrentRevision(caller);
     }
 
-    /** A caller that could not write a lease's keys must not keep them alive (SE-111). */
+    /** Requires write permission on all keys of a lease in order to renew it. */
     private void authorizeRenewal(long id) {
         if (!authenticator.auth().enabled()) {
             return;
@@ -162,8 +165,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     /**
-     * Renews a lease. The header's revision is taken before that: a client that sees the revision
-     * of its lease's end never sees it renewed at it (LE-08).
+     * Renews a lease. The header revision is read first, so a successful renewal never carries a
+     * revision at which the lease was already revoked.
      */
     private CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
         LeaseKeepAliveResponse.Builder response =

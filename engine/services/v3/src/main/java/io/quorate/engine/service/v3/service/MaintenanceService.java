@@ -41,7 +41,10 @@ import io.quorate.engine.state.mvcc.KvHash;
 import java.lang.System.Logger.Level;
 import java.util.List;
 
-/** One member's health, and what an operator does for it (MA-*). */
+/**
+ * The Maintenance service: status, alarms, defragmentation, hashes, snapshots, leadership transfer
+ * and downgrade.
+ */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
@@ -50,7 +53,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final ServiceSettings settings;
     private final Responses responses;
 
-    /** How long snapshots take to send (ME-19). */
+    /** The time taken to send a snapshot. */
     private final Histogram snapshotDuration;
 
     public MaintenanceService(
@@ -70,7 +73,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         Histogram.exponential(0.01, 2, 17));
     }
 
-    /** Tells this member's own view, which needs no leader (MA-05 to MA-09). */
+    /** Returns this member's local status. Does not need a leader. */
     @Override
     public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
         UnaryCalls.respond(
@@ -81,7 +84,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 });
     }
 
-    /** Lists, raises or clears alarms (MA-01 to MA-03). */
+    /** Lists, activates or deactivates alarms. */
     @Override
     public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
         UnaryCalls.respond(
@@ -138,7 +141,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return node.propose(command).join();
     }
 
-    /** Defragments this member alone; answers when the space is free (MA-10). */
+    /** Defragments this member only, and responds once the space is reclaimed. */
     @Override
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
         UnaryCalls.respond(
@@ -160,7 +163,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 });
     }
 
-    /** Tells a hash of the whole store (MA-11). */
+    /** Returns a hash of the whole store. */
     @Override
     public void hash(HashRequest request, StreamObserver<HashResponse> observer) {
         UnaryCalls.respond(
@@ -176,8 +179,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     /**
-     * Tells a hash of the keys, the same on all members at the same revisions (MA-12, MA-13,
-     * SE-14).
+     * Returns a hash of the key-value history, which is equal on all members for the same revision
+     * range.
      */
     @Override
     public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
@@ -189,7 +192,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 });
     }
 
-    /** Checks, begins or ends a downgrade (MA-19 to MA-22). */
+    /** Validates, enables or cancels a downgrade. */
     @Override
     public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
         UnaryCalls.respond(
@@ -203,7 +206,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 });
     }
 
-    /** The cluster version before the downgrade begins or ends, as {@code 3.7}. */
+    /** Performs the action and returns the previous cluster version, such as {@code 3.7}. */
     private String downgrade(DowngradeRequest request) {
         return switch (request.getAction()) {
             case VALIDATE -> {
@@ -242,7 +245,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return current;
     }
 
-    /** Sends this member's own state as of now, which needs no leader (MA-14 to MA-17). */
+    /** Streams a snapshot of this member's current state. Does not need a leader. */
     @Override
     public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
         try {
@@ -257,7 +260,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 snapshotDuration);
     }
 
-    /** Hands the leadership over; the answer has no header (MA-18, SE-30). */
+    /** Transfers the leadership. As in etcd, the response has no header. */
     @Override
     public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
         UnaryCalls.respond(

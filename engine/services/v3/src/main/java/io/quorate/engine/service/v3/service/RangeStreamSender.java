@@ -8,18 +8,20 @@ import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.model.RangeResult;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * Sends one range in pieces (KV-25 to KV-30). The next piece is read when the client has taken the
- * one before, so a slow client costs one piece of memory, and one that goes away ends the read.
+ * Streams a range in chunks, with backpressure. The next chunk is read only when the client is
+ * ready, so a slow client holds one chunk in memory, and cancellation stops the read.
  *
- * <p>Runs in the call's thread, which gRPC lets do one thing at a time.
+ * <p>Confined to the call's callbacks, which gRPC serializes.
  */
 final class RangeStreamSender implements Runnable {
     private final Responses responses;
     private final ServerCallStreamObserver<RangeStreamResponse> observer;
 
-    /** Null before the state may be read, and after the end. */
-    private RangeStream chunks;
+    /** Null before {@link #begin} and after the last chunk. */
+    private @Nullable RangeStream chunks;
 
     private Runnable finalCheck = () -> {};
 
@@ -29,7 +31,10 @@ final class RangeStreamSender implements Runnable {
     }
 
     /**
-     * @param check before the end is told; throws when the client may not have what it was sent
+     * Starts sending.
+     *
+     * @param check runs before the stream completes, and throws if the client is no longer
+     *     authorized
      */
     void begin(RangeStream range, Runnable check) {
         chunks = range;
@@ -37,7 +42,7 @@ final class RangeStreamSender implements Runnable {
         run();
     }
 
-    /** Sends while the client takes. */
+    /** Sends chunks while the client is ready. */
     @Override
     public void run() {
         try {
@@ -60,7 +65,10 @@ final class RangeStreamSender implements Runnable {
         }
     }
 
-    /** One piece of the answer; header, more and count come with the last alone (KV-27). */
+    /**
+     * Converts a chunk. Only the last one has the {@code header}, {@code more} and {@code count}
+     * fields.
+     */
     private RangeResponse toResponse(RangeStream.Chunk chunk) {
         RangeResult part = chunk.result();
         return chunk.last() ? responses.range(part) : Responses.keys(part).build();

@@ -4,12 +4,14 @@ import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * How long reads take, which do not go through the log: the whole request (ME-14) and the part that
- * looks for keys (ME-13). Any thread.
+ * Latency metrics for reads, which bypass the Raft log: the whole request, and the key lookup
+ * alone. Thread-safe.
  */
 public final class ReadMetrics {
     private final LongSupplier nanoClock;
@@ -17,7 +19,7 @@ public final class ReadMetrics {
     private final OutcomeHistograms readOnlyTxn;
     private final OutcomeHistograms lookup;
 
-    /** The replica adds the ranges of transactions that write. */
+    /** The node also increments this for ranges in write transactions. */
     private final Counter ranges;
 
     public ReadMetrics(MetricRegistry metrics, LongSupplier nanoClock) {
@@ -74,10 +76,10 @@ public final class ReadMetrics {
         }
     }
 
-    /** The rows of what went well and of what did not; each is there from its first time on. */
+    /** The histograms for successes and failures. Each is registered on first use. */
     private static final class OutcomeHistograms {
         private final HistogramFactory factory;
-        private volatile Histogram successes;
+        private volatile @Nullable Histogram successes;
 
         OutcomeHistograms(HistogramFactory factory) {
             this.factory = factory;

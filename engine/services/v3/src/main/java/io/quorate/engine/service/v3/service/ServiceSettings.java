@@ -8,20 +8,18 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Settings of the client-facing services.
+ * Settings of the v3 services.
  *
- * @param maxRequestBytes largest request (SE-40); pieces of a streamed range are kept near it
- *     (KV-26)
- * @param maxTxnOps most compares, and most operations of either branch, of a transaction (TX-02)
- * @param quotaBytes size of the store at which writes are refused, as Status tells it; negative for
- *     no limit
- * @param slowRequestThreshold unary calls that take longer are logged (GS-17)
- * @param watchProgressInterval about the time between two progress messages of a quiet watch that
- *     asked for them (WA-24); raised to {@link #MIN_WATCH_PROGRESS_INTERVAL}
- * @param extensiveMetrics whether the duration of every call is observed (ME-38)
- * @param bcryptCost strength of the hashes of passwords (SE-108)
- * @param certificateUser the user whom a verified certificate of a client names (SE-104); empty
- *     where certificates name nobody
+ * @param maxRequestBytes the maximum request size; also the approximate chunk size of a streamed
+ *     range
+ * @param maxTxnOps the maximum number of compares, and of operations per branch, in a transaction
+ * @param quotaBytes the storage quota reported by {@code Status}; negative if there is none
+ * @param slowRequestThreshold unary requests that take longer are logged
+ * @param watchProgressInterval the approximate interval between progress notifications for idle
+ *     watches that request them; raised to {@link #MIN_WATCH_PROGRESS_INTERVAL} if lower
+ * @param extensiveMetrics whether to record a latency histogram for every method
+ * @param bcryptCost the cost factor for password hashes
+ * @param certificateUser maps a verified client certificate to a user name, if it identifies one
  */
 public record ServiceSettings(
         int maxRequestBytes,
@@ -41,7 +39,7 @@ public record ServiceSettings(
 
     public static final int DEFAULT_BCRYPT_COST = Passwords.DEFAULT_COST;
 
-    /** etcd's defaults (SE-40, SE-43, SE-44, SE-108). */
+    /** etcd's defaults. */
     public static final ServiceSettings DEFAULT =
             new ServiceSettings(
                     DEFAULT_MAX_REQUEST_BYTES,
@@ -52,7 +50,7 @@ public record ServiceSettings(
                     false,
                     DEFAULT_BCRYPT_COST);
 
-    /** As above, where certificates name nobody. */
+    /** Creates settings without certificate authentication. */
     public ServiceSettings(
             int maxRequestBytes,
             int maxTxnOps,

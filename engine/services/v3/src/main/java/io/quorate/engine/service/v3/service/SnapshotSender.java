@@ -23,12 +23,12 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * Sends the state as a file (MA-14): blobs of 32 KiB, then the SHA-256 of all of them. The file is
- * made while it is sent, from one view of the state, so writes go on, and the heap holds a few
- * pages of it.
+ * Streams the state as a bbolt snapshot file in 32 KiB blobs, followed by their SHA-256 digest. The
+ * file is generated on the fly from one read view, so writes continue and only a few pages are held
+ * on the heap.
  *
- * <p>Runs on a thread of its own that waits where the client is slow; the call's thread only tells
- * it to look again.
+ * <p>Runs on its own thread, which blocks while the client is not ready. The call's callbacks only
+ * wake it.
  */
 final class SnapshotSender extends OutputStream {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -53,7 +53,9 @@ final class SnapshotSender extends OutputStream {
     }
 
     /**
-     * @param duration of those that the client takes to the end
+     * Starts sending.
+     *
+     * @param duration records the duration of completed transfers
      */
     static void start(
             StateMachine state,
@@ -72,7 +74,7 @@ final class SnapshotSender extends OutputStream {
         } catch (ClientCancelledException e) {
             LOG.log(
                     WARNING,
-                    "the client gave up a database snapshot",
+                    "client cancelled database snapshot",
                     LogFields.of("remaining-bytes", remaining));
         } catch (IOException | RuntimeException | Error failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
@@ -131,7 +133,7 @@ final class SnapshotSender extends OutputStream {
         byte[] full = filled == blob.length ? blob : Arrays.copyOf(blob, filled);
         sha.update(full);
         remaining -= full.length;
-        // The message keeps the array.
+        // The message takes ownership of the array.
         blob = new byte[BLOB_BYTES];
         filled = 0;
         send(full);
@@ -153,7 +155,7 @@ final class SnapshotSender extends OutputStream {
             try {
                 wait();
             } catch (InterruptedException e) {
-                throw new InterruptedIOException("interrupted while the client was slow");
+                throw new InterruptedIOException("interrupted while waiting for the client");
             }
         }
     }
@@ -162,7 +164,7 @@ final class SnapshotSender extends OutputStream {
         notifyAll();
     }
 
-    /** Nobody waits for the rest. */
+    /** Thrown when the client has cancelled the call. */
     private static final class ClientCancelledException extends IOException {
         private static final long serialVersionUID = 1;
     }

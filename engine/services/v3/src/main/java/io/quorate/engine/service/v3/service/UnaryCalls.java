@@ -8,17 +8,17 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import java.util.function.Supplier;
 
 /**
- * How one request is answered with one message or one status.
+ * Completes a unary call with a response or an error status.
  *
- * <p>Calls run on virtual threads of their own and wait there. The answer is sent from that thread
- * and never from the one that completes a future: sending may wait for a slow client, and the
- * thread that completes futures applies the log for all clients.
+ * <p>Each call runs and blocks on its own virtual thread. The response is sent from that thread,
+ * never from the thread that completes a future: sending may block on a slow client, and futures
+ * are completed by the apply thread, which all clients depend on.
  */
 public final class UnaryCalls {
     private UnaryCalls() {}
 
     public static <A> void respond(StreamObserver<A> observer, Supplier<A> work) {
-        // Without a handler, answering a client that has gone would throw.
+        // Without a handler, responding to a cancelled call would throw.
         ((ServerCallStreamObserver<A>) observer).setOnCancelHandler(() -> {});
         A response;
         try {

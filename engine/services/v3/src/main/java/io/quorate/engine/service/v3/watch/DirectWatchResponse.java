@@ -9,6 +9,8 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.state.watch.WatchEvent;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,28 +21,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A WatchResponse on its way to the wire. Events are in the wire form already, one copy for all
- * watches that see them; they are copied once more, into the frames of each call, without a message
- * object being built for each.
+ * A {@code WatchResponse} that is encoded directly to the wire. Events are already serialized, with
+ * one copy shared by all watchers, and are copied straight into each call's frames without building
+ * message objects.
  *
- * @param head all fields but fragment and events
- * @param fragment whether more of the same message follows (WA-21)
- * @param includePrevKv whether events tell what was before them (WA-15)
+ * @param head all fields except {@code fragment} and {@code events}
+ * @param fragment whether further fragments of this response follow
+ * @param includePrevKv whether events include the previous key-value pair
  */
 record DirectWatchResponse(
         WatchResponse head, boolean fragment, List<WatchEvent> events, boolean includePrevKv) {
     private static final int KV_TAG_BYTES = 1;
     private static final int DELETE = 1;
 
-    /** An answer without events. */
+    /** Returns a response without events. */
     static DirectWatchResponse of(ResponseHeader header, WatchResponse.Builder fields) {
         return new DirectWatchResponse(fields.setHeader(header).build(), false, List.of(), false);
     }
 
     /**
-     * The answer in parts of less than so many bytes, each of at least one event (WA-21).
+     * Splits the response into fragments of at least one event each.
      *
-     * @param maxBytes a part reaches it only with a single event
+     * @param maxBytes the size that a fragment stays below, unless it has only one event
      */
     List<DirectWatchResponse> fragments(long maxBytes) {
         if (events.size() < 2 || size() < maxBytes) {
@@ -67,7 +69,7 @@ record DirectWatchResponse(
         return fragments;
     }
 
-    /** Bytes on the wire. */
+    /** Returns the encoded size in bytes. */
     int size() {
         long size = head.getSerializedSize();
         if (fragment) {
@@ -122,7 +124,7 @@ record DirectWatchResponse(
         coded.flush();
     }
 
-    /** Writes answers; a server has no use for reading them. */
+    /** A write-only marshaller; the server never parses responses. */
     static final class Marshaller implements MethodDescriptor.Marshaller<DirectWatchResponse> {
         @Override
         public InputStream stream(DirectWatchResponse response) {
@@ -131,15 +133,18 @@ record DirectWatchResponse(
 
         @Override
         public DirectWatchResponse parse(InputStream stream) {
-            throw new UnsupportedOperationException("a client reads WatchResponse");
+            throw new UnsupportedOperationException("clients must parse WatchResponse");
         }
     }
 
-    /** Copied straight into the frame by servers that know how, read as a stream by others. */
+    /**
+     * Drained directly into the frame by servers that support {@link Drainable}, and read as a
+     * stream by others.
+     */
     private static final class EncodingStream extends InputStream
             implements Drainable, KnownLength {
         private final DirectWatchResponse response;
-        private ByteArrayInputStream bytes;
+        private @Nullable ByteArrayInputStream bytes;
         private boolean drained;
 
         EncodingStream(DirectWatchResponse response) {
@@ -185,7 +190,7 @@ record DirectWatchResponse(
                         response.writeTo(out);
                     }
                 } catch (IOException e) {
-                    throw new UncheckedIOException(e); // an array does no I/O
+                    throw new UncheckedIOException(e); // in-memory streams do not fail
                 }
                 bytes = new ByteArrayInputStream(out.toByteArray());
             }

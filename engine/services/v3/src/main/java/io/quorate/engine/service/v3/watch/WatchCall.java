@@ -18,24 +18,26 @@ import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledFuture;
 
 /**
- * One watch call: requests in, the messages of a {@link WatchStream} out.
+ * Serves one Watch RPC: handles its requests and sends the messages of a {@link WatchStream}.
  *
- * <p>gRPC's callbacks handle requests and never wait. All sending is in {@link #send}, which runs
- * on a thread of its own, one at a time, when there are messages and the client takes them: a slow
- * client is not sent to, its messages wait in the stream, which bounds them. What was there at once
- * leaves at once ({@link SendBatch}).
+ * <p>gRPC callbacks handle requests and never block. All sending happens in {@link #send}, which
+ * runs serially on its own thread while there are messages and the client is ready. Messages for a
+ * slow client stay in the stream, which bounds them. Messages that are available together are
+ * flushed together ({@link SendBatch}).
  *
- * <p>A client that ends its requests is still told of its watches, as etcd does it; the call ends
- * when the client cancels it, its connection ends, or the server stops (WA-31).
+ * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
+ * cancels it, the connection closes or the server stops.
  */
 final class WatchCall extends ServerCall.Listener<WatchRequest> {
-    /** Answers that wait, above which no further request is read. */
+    /** The number of queued responses at which the call stops reading requests. */
     private static final int MAX_BACKLOG = 1000;
 
     private static final byte[] SMALLEST_KEY = {0};
@@ -45,18 +47,21 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private final WatchStream stream;
     private final CoalescingTask sender;
 
-    /** Why the server ends the call; null while it goes on. */
-    private volatile Status closeStatus;
+    /** The status with which to close the call; null while it is open. */
+    private volatile @Nullable Status closeStatus;
 
     private volatile boolean readsPaused;
     private volatile boolean progressDue;
 
-    // Touched by send() only.
+    // Confined to send().
     private boolean headersSent;
     private boolean ended;
-    private ScheduledFuture<?> progressTimer;
+    private @Nullable ScheduledFuture<?> progressTimer;
 
-    /** Watches that want progress; true when nothing was sent since the last tick (WA-24). */
+    /**
+     * Watches that requested progress notifications. The value is true if nothing was sent since
+     * the last tick.
+     */
     private final Map<Long, Boolean> idleByWatchId = new HashMap<>();
 
     WatchCall(
@@ -80,7 +85,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
             case PROGRESS_REQUEST -> stream.requestProgress();
             case REQUESTUNION_NOT_SET -> {
-                // As etcd: a request of a kind that this release does not know is passed over.
+                // As in etcd, ignore request types that this release does not know.
             }
         }
         if (stream.backlog() < MAX_BACKLOG) {
@@ -92,12 +97,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     /**
-     * Begins a watch. A caller that may not read the range is told so in the stream, which goes on
-     * (WA-29, WA-30).
+     * Creates a watch. If the caller may not read the range, the watch is rejected in a response
+     * and the stream stays open.
      */
     private void create(WatchCreateRequest request) {
         WatchQuery query = query(request);
-        // With such a revision it is refused for every caller.
+        // A negative revision is rejected for every caller, so it needs no permission check.
         if (query.startRevision() >= 0) {
             try {
                 byte[] key = query.key().length == 0 ? SMALLEST_KEY : query.key();
@@ -115,7 +120,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         stream.create(request.getWatchId(), query);
     }
 
-    /** As Go writes a status; clients look for the text. */
+    /** Formats a status as Go does, because clients match on the text. */
     private static String cancelReason(Status status) {
         return switch (status.getCode()) {
             case UNAUTHENTICATED ->
@@ -146,19 +151,22 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         sender.schedule();
     }
 
-    /** The client is gone, or does not want to hear more. */
+    /** Called when the client cancels the call or disconnects. */
     @Override
     public void onCancel() {
         requestClose(GrpcStatuses.status(EtcdError.WATCH_CANCELED));
     }
 
-    /** The call has ended, by {@link #finish} or, for the want of a leader, by others (GS-09). */
+    /**
+     * Called when the call was closed by {@link #finish} or, because there is no leader, by an
+     * interceptor.
+     */
     @Override
     public void onComplete() {
         requestClose(GrpcStatuses.status(EtcdError.WATCH_CANCELED));
     }
 
-    /** Ends the call, whatever waits; any thread. The first reason counts. */
+    /** Closes the call without sending queued messages. The first reason wins. Thread-safe. */
     private void requestClose(Status reason) {
         if (closeStatus == null) {
             closeStatus = reason;
@@ -203,7 +211,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         if (progressTimer != null) {
             progressTimer.cancel(false);
         }
-        // Of a call that the client has ended this is only counted.
+        // If the client has already cancelled the call, this only updates the metrics.
         call.close(closeStatus, new Metadata());
     }
 
@@ -238,7 +246,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             }
             case WatchMessage.Compacted(var id, var compactRevision) -> {
                 idleByWatchId.remove(id);
-                // The header tells no revision (WA-10).
+                // As in etcd, the header has no revision.
                 sendControl(
                         0,
                         WatchResponse.newBuilder()

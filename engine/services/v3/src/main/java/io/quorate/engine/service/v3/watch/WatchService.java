@@ -26,14 +26,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Watches (WA-*). Each call is a {@link WatchCall}; this has what they share. Not made from the
- * generated base class: answers are written without message objects, see {@link
+ * The Watch service. Holds the state shared by all {@link WatchCall}s. It does not extend the
+ * generated base class, because responses are encoded without message objects; see {@link
  * DirectWatchResponse}.
  */
 public final class WatchService implements BindableService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
-    /** What gRPC adds to a request, as etcd counts it (GS-04, WA-21). */
+    /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
     final Responses responses;
@@ -94,21 +94,21 @@ public final class WatchService implements BindableService {
                 .build();
     }
 
-    /** Runs a call's sending; a thread is there only while there is something to send. */
+    /** Returns the executor for sending. A thread exists only while there is something to send. */
     Executor executor() {
         return task -> threadFactory.newThread(task).start();
     }
 
     /**
-     * Runs a tick at each progress interval, with up to a tenth more, so that watches made together
-     * do not report together (WA-24).
+     * Schedules a task at the progress interval plus up to 10% jitter, so that watches created
+     * together do not report together.
      */
     ScheduledFuture<?> scheduleProgress(Runnable tick) {
         long nanos = progressNanos + random.nextLong(progressNanos / 10);
         return timer.scheduleAtFixedRate(tick, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** How long the parts of sending an event take (ME-36). */
+    /** Latency histograms of the watch send loop. */
     static final class SendMetrics {
         private static final double[] BUCKETS = Histogram.exponential(0.001, 2, 14);
 

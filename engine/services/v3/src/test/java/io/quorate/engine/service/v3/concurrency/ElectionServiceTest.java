@@ -39,7 +39,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Elections as a client meets them. */
+/** Tests the Election service through a gRPC client. */
 class ElectionServiceTest {
     private static final String NOT_LEADER = "election: not leader";
 
@@ -71,7 +71,7 @@ class ElectionServiceTest {
         LeaderResponse leader = getResult(leader("e"));
         assertEquals(server.kv.range(get("e/7b")).getKvs(0), leader.getKv());
         assertEquals("v", leader.getKv().getValue().toStringUtf8());
-        // With another value: proclaimed, and the answer tells of the place that it has.
+        // Campaigning again with another value proclaims it and returns the existing leader key.
         CampaignResponse again = getResult(campaign("e", 0x7b, "w"));
         assertEquals(key, again.getLeader());
         assertEquals(2, again.getHeader().getRevision());
@@ -90,7 +90,7 @@ class ElectionServiceTest {
         awaitKeys(2);
         assertFalse(waiting.isDone());
         assertEquals("one", getResult(leader("e")).getKv().getValue().toStringUtf8());
-        // A key that is not the leader's any more is not deleted.
+        // Resigning with a stale create revision deletes nothing.
         assertEquals(3, resign(first.toBuilder().setRev(first.getRev() - 1).build()));
         assertEquals(4, resign(first));
         assertEquals("e/2", getResult(waiting).getLeader().getKey().toStringUtf8());
@@ -213,7 +213,7 @@ class ElectionServiceTest {
                 ProclaimRequest.newBuilder().setLeader(leader).setValue(bytes(value)).build());
     }
 
-    /** The revision of the answer. */
+    /** Resigns and returns the revision of the response. */
     private long resign(LeaderKey leader) {
         return getResult(elections.resign(ResignRequest.newBuilder().setLeader(leader).build()))
                 .getHeader()

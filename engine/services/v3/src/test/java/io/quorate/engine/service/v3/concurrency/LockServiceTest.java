@@ -41,7 +41,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Locks as a client meets them. */
+/** Tests the Lock service through a gRPC client. */
 class LockServiceTest {
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
@@ -65,7 +65,7 @@ class LockServiceTest {
         var kv = server.kv.range(get("n/7b")).getKvs(0);
         assertEquals(0x7b, kv.getLease());
         assertEquals(ByteString.EMPTY, kv.getValue());
-        // Again: it is held already.
+        // Locking again with the same lease returns the same key.
         LockResponse again = getResult(lock("n", 0x7b));
         assertEquals(held.getKey(), again.getKey());
         assertEquals(2, again.getHeader().getRevision());
@@ -94,7 +94,7 @@ class LockServiceTest {
         for (int lease = 2; lease <= 6; lease++) {
             grant(lease);
             waiting.add(lock("n", lease));
-            // Where it stands among the others is settled when its key is there.
+            // A waiter's position is fixed once its key exists.
             awaitKeys(lease);
         }
         for (int lease = 1; lease <= 5; lease++) {
@@ -119,7 +119,7 @@ class LockServiceTest {
         ListenableFuture<LockResponse> waiting = lock("n", 2);
         awaitKeys(2);
         assertFalse(waiting.isDone());
-        // A put does not end it, only a delete does.
+        // Only a delete releases the lock; a put does not.
         server.kv.put(put("n/someone", "again"));
         server.kv.deleteRange(TestRequests.delete("n/someone"));
         assertEquals("n/2", getResult(waiting).getKey().toStringUtf8());
@@ -196,7 +196,7 @@ class LockServiceTest {
     @Test
     @Tag("LK-05")
     void lockPassesToNextWaiterWhenHolderLeaseExpires() {
-        // Long enough to take the lock on a slow machine.
+        // Long enough to acquire the lock on a slow machine.
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(5).build());
         grant(2);
         getResult(lock("n", 1));
@@ -213,7 +213,7 @@ class LockServiceTest {
         assertRejected(Status.Code.UNKNOWN, "etcdserver: key is not provided", () -> unlock(""));
     }
 
-    /** The wait for a lock looks at the keys again when what it waits for is compacted away. */
+    /** A waiter must read the queue again if its watch is compacted. */
     @Test
     @Tag("LK-03")
     void waiterAcquiresLockAfterCompaction() {
@@ -247,7 +247,7 @@ class LockServiceTest {
     static void awaitCondition(java.util.function.BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "it never came to be");
+            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting for condition");
             Thread.onSpinWait();
         }
     }
@@ -284,7 +284,7 @@ class LockServiceTest {
         try {
             return future.get(60, TimeUnit.SECONDS);
         } catch (InterruptedException | TimeoutException e) {
-            throw new AssertionError("no answer", e);
+            throw new AssertionError("no response", e);
         } catch (ExecutionException e) {
             throw assertThrows(
                     StatusRuntimeException.class,

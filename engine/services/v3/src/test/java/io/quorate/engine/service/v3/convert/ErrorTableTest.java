@@ -17,7 +17,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
-/** Clients look errors up by code and text; {@code errors.tsv} has both as etcd 3.7 sends them. */
+/**
+ * Clients match errors by code and message. {@code errors.tsv} lists both as etcd 3.7 sends them.
+ */
 final class ErrorTableTest {
     private static final String TABLE = "/io/quorate/engine/service/v3/errors.tsv";
 

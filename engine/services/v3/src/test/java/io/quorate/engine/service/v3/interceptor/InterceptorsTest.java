@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What every call goes through, around the smallest service there is. */
+/** Tests the interceptors in front of the health service, which is the simplest one. */
 class InterceptorsTest {
     private static final HealthCheckRequest CHECK_REQUEST = HealthCheckRequest.getDefaultInstance();
 
@@ -126,7 +126,10 @@ class InterceptorsTest {
         assertMetric(requests("unknown", "unary", 50));
     }
 
-    /** Without a network: grpc-java's client does not send what is not ASCII; others do. */
+    /**
+     * Bypasses the network, because grpc-java's client cannot send non-ASCII metadata, although
+     * other clients can.
+     */
     @Test
     @Tag("GS-11")
     @Tag("GS-12")
@@ -216,7 +219,10 @@ class InterceptorsTest {
         return new AdmissionInterceptor(capable::get, leader::get, metrics);
     }
 
-    /** The last interceptor is the outermost. */
+    /**
+     * Starts a server with the interceptors and returns a client. The last interceptor is the
+     * outermost.
+     */
     private HealthGrpc.HealthBlockingStub clientWith(ServerInterceptor... chain) {
         server =
                 TestServer.host(
@@ -248,7 +254,7 @@ class InterceptorsTest {
         return text.toString();
     }
 
-    /** Lets time pass while a call is served. */
+    /** Advances the fake clock while a call is served. */
     private final class ClockAdvancingInterceptor implements ServerInterceptor {
         private final Duration time;
 
@@ -264,7 +270,7 @@ class InterceptorsTest {
         }
     }
 
-    /** Metadata as its bytes, as a client in another language may send them. */
+    /** Passes metadata through as raw bytes, as a non-Java client may send it. */
     private static final class RawMarshaller
             implements InternalMetadata.TrustedAsciiMarshaller<byte[]> {
         @Override
@@ -278,7 +284,7 @@ class InterceptorsTest {
         }
     }
 
-    /** A call that remembers how it was ended. */
+    /** A call that records its final status. */
     private static final class RecordingCall
             extends ServerCall<HealthCheckRequest, HealthCheckResponse> {
         private Status status;
@@ -308,7 +314,7 @@ class InterceptorsTest {
         }
     }
 
-    /** Keeps the fields of what is logged. */
+    /** Captures the fields of each log entry. */
     private static final class CapturingLogger implements System.Logger {
         final BlockingQueue<Map<?, ?>> lines = new LinkedBlockingQueue<>();
 

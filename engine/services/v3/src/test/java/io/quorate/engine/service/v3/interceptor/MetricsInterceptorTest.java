@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.util.List;
 
-/** Streams that break, which a client cannot make happen at will. */
+/** Tests stream failures, which a real client cannot trigger deterministically. */
 @Tag("ME-28")
 final class MetricsInterceptorTest {
     private static final String FAILURES =
@@ -76,7 +76,7 @@ final class MetricsInterceptorTest {
                 .toList();
     }
 
-    /** A call over a connection that takes nothing more. */
+    /** A call whose connection fails every send. */
     private static final class BrokenCall extends ServerCall<WatchRequest, WatchResponse> {
         @Override
         public void request(int messages) {}
@@ -86,7 +86,7 @@ final class MetricsInterceptorTest {
 
         @Override
         public void sendMessage(WatchResponse message) {
-            throw new IllegalStateException("the connection is gone");
+            throw new IllegalStateException("connection closed");
         }
 
         @Override

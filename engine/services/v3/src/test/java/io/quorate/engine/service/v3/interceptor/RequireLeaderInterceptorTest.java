@@ -29,7 +29,7 @@ class RequireLeaderInterceptorTest {
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
 
-    /** Its own looks never come: the test makes them. */
+    /** The interval is so long that the timer never fires; the test triggers each check. */
     private final RequireLeaderInterceptor guard =
             new RequireLeaderInterceptor(() -> hasLeader, TimeUnit.DAYS.toNanos(1), timer);
 

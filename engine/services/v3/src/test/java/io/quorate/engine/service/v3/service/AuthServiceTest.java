@@ -69,7 +69,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Users, tokens and rights, as clients meet them. */
+/** Tests authentication and authorization through the gRPC API. */
 class AuthServiceTest {
     private static final String USER_EMPTY = "etcdserver: user name is empty";
     private static final String DENIED = "etcdserver: permission denied";
@@ -122,7 +122,8 @@ class AuthServiceTest {
     }
 
     /**
-     * Turns auth on, with root (password "r") and u (password "p"), which may read and write "a".
+     * Enables auth with the users root (password "r") and u (password "p"). User u can read and
+     * write the key "a".
      */
     private void enableAuth() {
         auth.userAdd(user("root", "r"));
@@ -178,7 +179,7 @@ class AuthServiceTest {
                 Status.Code.UNKNOWN,
                 "auth: authentication failed, password was given for no password user",
                 () -> login("n", ""));
-        // An empty password is one, and a hash that a client sends is not taken for it.
+        // An empty password is valid, and a client-supplied hash does not replace it.
         admin.userAdd(
                 AuthUserAddRequest.newBuilder().setName("e").setHashedPassword("abcd").build());
         login("e", "");
@@ -233,7 +234,7 @@ class AuthServiceTest {
         String token = user();
         String admin = rootToken();
         withToken(admin, auth).userAdd(user("v", "p"));
-        // A simple token is good at every auth revision.
+        // A simple token stays valid when the auth revision changes.
         withToken(token, server.kv).put(put("a", "1"));
 
         withToken(admin, auth)
@@ -291,9 +292,9 @@ class AuthServiceTest {
         assertEquals(bytes("a"), permission.getKey());
     }
 
-    // ---- every call
+    // ---- all methods
 
-    /** Calls that nobody needs a token for (AU-03, AU-04), or that have no business with users. */
+    /** Methods that need no token. */
     private static final Set<String> UNAUTHENTICATED_METHODS =
             Set.of(
                     "etcdserverpb.Auth/Authenticate",
@@ -303,9 +304,9 @@ class AuthServiceTest {
                     "grpc.health.v1.Health/List");
 
     /**
-     * Calls of which the server looks at the message first, and finds the empty one wanting.
-     * UserGet compares the user that is asked for with the caller: a caller without a name may ask
-     * for the empty name, which is not found.
+     * Methods that reject an empty request before checking credentials. UserGet compares the
+     * requested name with the caller's, so an anonymous caller may request the empty name, which is
+     * not found.
      */
     private static final Set<String> VALIDATED_BEFORE_AUTH =
             Set.of(
@@ -320,11 +321,11 @@ class AuthServiceTest {
                     "v3electionpb.Election/Resign",
                     "v3lockpb.Lock/Unlock");
 
-    /** Streams that answer within themselves; they have tests of their own. */
+    /** Streaming methods that report errors within the stream. They are tested separately. */
     private static final Set<String> STREAMING_METHODS =
             Set.of("etcdserverpb.Watch/Watch", "etcdserverpb.Lease/LeaseKeepAlive");
 
-    /** An empty transaction touches nothing, so that anybody may have it. */
+    /** An empty transaction accesses no keys and therefore needs no permission. */
     private static final Set<String> NO_OP_METHODS = Set.of("etcdserverpb.KV/Txn");
 
     @Test
@@ -435,11 +436,12 @@ class AuthServiceTest {
 
         try (WatchClient watch = new WatchClient(server.channel, token(token), 100)) {
             watch.create(WatchClient.range("a", "\0"));
-            assertTrue(watch.next().getCanceled(), "from a on is more than a");
+            assertTrue(
+                    watch.next().getCanceled(), "the range from a onward exceeds the permission");
             watch.create("a");
             WatchResponse created = watch.next();
             assertTrue(created.getCreated() && !created.getCanceled());
-            // What is watched goes on being watched, whatever becomes of the user.
+            // An established watch continues even after its user is deleted.
             withToken(admin, auth)
                     .userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
             withToken(admin, server.kv).put(put("a", "1"));
@@ -519,7 +521,7 @@ class AuthServiceTest {
                                     public void onCompleted() {}
                                 });
         requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-        // Not completed: etcd's clients do not either.
+        // Do not half-close, like etcd's clients.
         return first.orTimeout(30, TimeUnit.SECONDS);
     }
 

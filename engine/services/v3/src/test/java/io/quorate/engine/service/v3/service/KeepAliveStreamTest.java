@@ -19,7 +19,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 
 /**
- * Ordering, concurrency and backpressure of a keep-alive stream, with renewals held by the test.
+ * Tests the ordering, concurrency and backpressure of a keep-alive stream. The test controls when
+ * each renewal completes.
  */
 @Timeout(60)
 class KeepAliveStreamTest {

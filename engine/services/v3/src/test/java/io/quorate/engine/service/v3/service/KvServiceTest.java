@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** Range, Put, DeleteRange and Compact as a client meets them. */
+/** Tests Range, Put, DeleteRange and Compact through a gRPC client. */
 class KvServiceTest {
     private static final Status.Code INVALID = Status.Code.INVALID_ARGUMENT;
     private static final Status.Code OUT_OF_RANGE = Status.Code.OUT_OF_RANGE;
@@ -314,7 +314,7 @@ class KvServiceTest {
                 () -> server.kv.range(get("k")));
     }
 
-    /** Without a network, so that the client is gone for certain when the read begins. */
+    /** Bypasses the network, so that the call is certain to be cancelled before the read starts. */
     @Test
     @Tag("KV-24")
     @Tag("ER-62")
@@ -338,7 +338,7 @@ class KvServiceTest {
         assertEquals(Status.Code.OK, observer.status.getCode());
     }
 
-    /** An observer of a call whose server does not tell it of the client's end. */
+    /** Records the final status and never reports cancellation itself. */
     private static final class RecordingObserver extends ServerCallStreamObserver<RangeResponse> {
         private Status status;
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Collections;
 
-/** Transactions as a client meets them. */
+/** Tests transactions through a gRPC client. */
 class KvTxnTest {
     private static final Status.Code INVALID = Status.Code.INVALID_ARGUMENT;
     private static final String TOO_MANY = "etcdserver: too many operations in txn request";
@@ -96,7 +96,7 @@ class KvTxnTest {
         assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.MOD).setModRevision(2)));
         assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.VERSION).setVersion(1)));
         assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.LEASE).setLease(0)));
-        // Of another member of the union, so it counts as 0.
+        // Another field of the oneof is set, so the version operand reads as 0.
         assertFalse(succeeds(compare.setTarget(Compare.CompareTarget.VERSION)));
         server.kv.put(put("l", "v"));
         compare.setKey(ALL_KEYS).setRangeEnd(ALL_KEYS).setVersion(1);
@@ -243,7 +243,7 @@ class KvTxnTest {
         assertTrue(empty.getSucceeded());
         assertEquals(0, empty.getResponsesCount());
         assertEquals(committed, server.node.committedIndex());
-        // A nested transaction counts as a write, whatever it holds.
+        // A nested transaction counts as a write, regardless of its content.
         server.kv.txn(txnOf(op(txnOf(op(get("k"))))));
         assertEquals(committed + 1, server.node.committedIndex());
     }

@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Leases as a client meets them. */
+/** Tests the Lease service through a gRPC client. */
 class LeaseServiceTest {
     private static final String NOT_FOUND = "etcdserver: requested lease not found";
 
@@ -158,7 +158,7 @@ class LeaseServiceTest {
     @Tag("LE-07")
     @Tag("SE-76")
     void streamStaysOpenAfterLeaseExpires() throws InterruptedException {
-        // Long enough for the put on a slow machine.
+        // Long enough for the put to complete on a slow machine.
         grant(7, 5);
         server.kv.put(put("k", "v").toBuilder().setLease(7).build());
         ResponseRecorder responses = new ResponseRecorder();
@@ -174,7 +174,7 @@ class LeaseServiceTest {
         assertResponse(7, 60, responses.take());
     }
 
-    /** A client that sends and does not read makes the server wait, not remember. */
+    /** A client that sends without reading must cause backpressure, not unbounded buffering. */
     @Test
     @Tag("T27")
     void slowReaderReceivesAllRenewalResponses() throws InterruptedException {
@@ -222,7 +222,7 @@ class LeaseServiceTest {
         final BlockingQueue<LeaseKeepAliveResponse> received = new LinkedBlockingQueue<>();
         final CompletableFuture<Status> end = new CompletableFuture<>();
 
-        /** Answers to take at first, all when negative. */
+        /** The number of responses to request initially; negative for automatic flow control. */
         int initialDemand = -1;
 
         ClientCallStreamObserver<LeaseKeepAliveRequest> requests;
@@ -237,7 +237,7 @@ class LeaseServiceTest {
 
         LeaseKeepAliveResponse take() throws InterruptedException {
             LeaseKeepAliveResponse response = received.poll(60, TimeUnit.SECONDS);
-            assertFalse(response == null, () -> "no answer; the stream: " + end);
+            assertFalse(response == null, () -> "no response; stream status: " + end);
             return response;
         }
 

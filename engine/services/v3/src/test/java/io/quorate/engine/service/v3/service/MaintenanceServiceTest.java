@@ -40,7 +40,9 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** What an operator asks of one member. Texts, codes and shapes are those of etcd 3.7.3. */
+/**
+ * Tests the Maintenance service. The expected messages, codes and fields are those of etcd 3.7.3.
+ */
 class MaintenanceServiceTest {
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
 
@@ -259,7 +261,8 @@ class MaintenanceServiceTest {
         DowngradeResponse enabled = downgrade(DowngradeAction.ENABLE, "3.6");
         assertEquals("3.7", enabled.getVersion());
         assertEquals(status().getHeader(), enabled.getHeader());
-        // Proposed before this write, so applied before it.
+        // The version change was proposed before this write, so it is applied once the write
+        // returns.
         server.kv.put(put("k", "v"));
         assertTrue(status().getDowngradeInfo().getEnabled());
         assertEquals("3.6.0", status().getDowngradeInfo().getTargetVersion());

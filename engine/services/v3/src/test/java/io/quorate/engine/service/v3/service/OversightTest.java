@@ -59,7 +59,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** What the audit log is told of calls, and which calls a limit holds back. */
+/** Tests audit logging and rate limiting of gRPC calls. */
 @Timeout(120)
 class OversightTest {
     private static final String SECRET = "secret";
@@ -109,7 +109,7 @@ class OversightTest {
         assertFalse(server.failure.isDone(), "the member failed");
     }
 
-    /** The next record, as its line without time, address and revision. */
+    /** Returns the next audit record as JSON, without its time, address and revision. */
     private String next() throws InterruptedException {
         AuditRecord record = records.poll(30, TimeUnit.SECONDS);
         String line = record.toJson();
@@ -177,7 +177,9 @@ class OversightTest {
                 next());
     }
 
-    /** The user "u" may write "a"; root's password is the secret. */
+    /**
+     * Enables auth. The user "u" can read and write the key "a"; all passwords are {@link #SECRET}.
+     */
     private void enableAuth() {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
         for (String user : List.of("root", "u")) {
@@ -238,7 +240,7 @@ class OversightTest {
                 String.join("\n", next(), next(), next(), next(), next(), next()));
     }
 
-    /** The stream goes on when one of its watches is refused. */
+    /** The rejection must be audited while the stream is still open. */
     @Test
     void rejectedWatchIsAudited() throws Exception {
         start(false);
@@ -262,7 +264,10 @@ class OversightTest {
                 next());
     }
 
-    /** The first call has used the limit of ten seconds, and the next does not wait so long. */
+    /**
+     * The first request uses up ten seconds of the byte rate, which exceeds the maximum wait of the
+     * next.
+     */
     @Test
     void onlyRequestsOverTheirLimitAreRejected() throws Exception {
         start(false, "prefix:/jobs/ bytes=10", "user:u bytes=10");
@@ -354,7 +359,7 @@ class OversightTest {
         assertEquals("written", records.take().targets().getFirst().name());
     }
 
-    /** Clients put all their watches on one stream. */
+    /** Clients multiplex all their watches on one stream. */
     @Test
     void eachWatchIsAuditedInAuditAllMode() throws Exception {
         start(true);

@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Ranges in pieces as a client meets them. */
+/** Tests {@code RangeStream} through a gRPC client. */
 class RangeStreamSenderTest {
     private static final int CHUNK_BYTES = 16 << 10;
     private static final int VALUE_BYTES = 1 << 10;
@@ -63,7 +63,7 @@ class RangeStreamSenderTest {
         fill(KEYS);
         List<RangeResponse> chunks = stream(all());
 
-        assertTrue(chunks.size() > 3, chunks.size() + " pieces");
+        assertTrue(chunks.size() > 3, chunks.size() + " chunks");
         assertEquals(10, chunks.getFirst().getKvsCount());
         for (RangeResponse chunk : chunks) {
             assertTrue(chunk.getKvsCount() > 0);
@@ -97,7 +97,7 @@ class RangeStreamSenderTest {
         List<RangeResponse> chunks = new ArrayList<>();
         chunks.add(stream.next().getRangeResponse());
 
-        server.kv.put(put("zz", "written after the first piece"));
+        server.kv.put(put("zz", "written after the first chunk"));
         stream.forEachRemaining(chunk -> chunks.add(chunk.getRangeResponse()));
 
         assertEquals(before, merged(chunks));
@@ -143,7 +143,7 @@ class RangeStreamSenderTest {
         assertEquals(List.of(server.kv.range(all())), stream(all()));
     }
 
-    /** More than a client buffers, so that the server would have to wait for it. */
+    /** Uses more data than the client buffers, so that the server has to wait for it. */
     @Test
     @Tag("KV-24")
     void cancellationStopsTheStream() {
@@ -162,7 +162,7 @@ class RangeStreamSenderTest {
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"server_stream\"} 1\n";
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!server.metricsText().contains(cancelled)) {
-            assertTrue(System.nanoTime() < deadline, "the call was not ended");
+            assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
             Thread.onSpinWait();
         }
         assertEquals(3000, server.kv.range(all()).getCount());

@@ -38,7 +38,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Snapshots as a client meets them. */
+/** Tests snapshot streaming through a gRPC client. */
 class SnapshotSenderTest {
     private static final int BLOB_BYTES = 32 << 10;
 
@@ -121,7 +121,7 @@ class SnapshotSenderTest {
         }
     }
 
-    /** The view is taken when the first message is asked for; nothing later is in it. */
+    /** The read view is opened before the first message, so later writes are not included. */
     @Test
     @Tag("MA-14")
     void concurrentWritesSucceedAndAreExcluded() throws IOException {
@@ -161,7 +161,7 @@ class SnapshotSenderTest {
                         + " 1\n";
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!server.metricsText().contains(cancelled)) {
-            assertTrue(System.nanoTime() < deadline, "the call was not ended");
+            assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
             Thread.onSpinWait();
         }
     }

@@ -43,7 +43,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Watches as a client meets them: on our own connections, and hosted by grpc-java. */
+/**
+ * Tests the Watch service through a gRPC client, both on the production HTTP/2 stack and on
+ * grpc-java.
+ */
 @ParameterizedClass
 @EnumSource
 class WatchServiceTest {
@@ -225,7 +228,9 @@ class WatchServiceTest {
         assertEquals(List.of("0 @5: PUT a=2 5", "2 @5: PUT a=2 5"), sorted(2));
     }
 
-    /** Messages of one revision come in no order. */
+    /**
+     * Reads and sorts messages, because watches receive the same revision in no particular order.
+     */
     private List<String> sorted(int messages) {
         return IntStream.range(0, messages).mapToObj(i -> client.read()).sorted().toList();
     }
@@ -344,7 +349,8 @@ class WatchServiceTest {
             }
             assertEquals(1, hub.slowWatcherCount());
             assertTrue(
-                    hub.pendingEventCount() < writes / 2, hub.pendingEventCount() + " events wait");
+                    hub.pendingEventCount() < writes / 2,
+                    hub.pendingEventCount() + " events are pending");
             slow.request(Integer.MAX_VALUE);
             long last = 1;
             while (last < writes + 1) {
@@ -374,7 +380,7 @@ class WatchServiceTest {
         assertEquals(1, hub.watcherCount());
     }
 
-    /** The server hears of a cancel in its own time. */
+    /** Waits for the stream count, because the server observes cancellation asynchronously. */
     private void awaitStreams(int expected) {
         long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (hub.streamCount() != expected && System.nanoTime() < deadline) {
@@ -421,11 +427,11 @@ class WatchServiceTest {
         client.expect("0 created @1");
     }
 
-    /** Requests without end whose answers nobody reads are not read either. */
+    /** A client that sends requests without reading the responses must experience backpressure. */
     @Test
     void requestsAreNotReadWhileResponsesAreBacklogged() {
         try (WatchClient slow = new WatchClient(channel, new Metadata(), 1)) {
-            // Their answers are more than the window of the client takes.
+            // The responses exceed the client's flow-control window.
             int requests = 40_000;
             for (int i = 0; i < requests; i++) {
                 slow.create("k" + i);

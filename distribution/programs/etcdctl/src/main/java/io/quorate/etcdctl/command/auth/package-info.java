@@ -1,0 +1,2 @@
+/** Commands that enable authentication and manage users and roles. */
+package io.quorate.etcdctl.command.auth;

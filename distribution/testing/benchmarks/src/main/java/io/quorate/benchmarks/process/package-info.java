@@ -1,0 +1,5 @@
+/**
+ * Starts server processes and clusters, and reads their CPU time, memory and fsync counters from
+ * {@code /proc} and {@code /metrics}.
+ */
+package io.quorate.benchmarks.process;

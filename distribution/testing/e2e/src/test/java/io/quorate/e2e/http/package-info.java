@@ -1,0 +1,5 @@
+/**
+ * Tests of the client port's HTTP surface: HTTP/2 conformance and flow control, the JSON gateway,
+ * WebSockets, metrics and the web console.
+ */
+package io.quorate.e2e.http;

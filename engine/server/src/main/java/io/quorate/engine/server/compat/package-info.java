@@ -1,0 +1,2 @@
+/** Converts Raft snapshots to and from etcd's format, for clusters that contain etcd members. */
+package io.quorate.engine.server.compat;

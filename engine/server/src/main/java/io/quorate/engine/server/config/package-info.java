@@ -1,0 +1,2 @@
+/** The immutable, validated configuration of a member, {@link ServerConfig}. */
+package io.quorate.engine.server.config;

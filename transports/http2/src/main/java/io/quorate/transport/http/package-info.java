@@ -1,0 +1,6 @@
+/**
+ * The {@code http2} transport. {@code HttpCarrier} runs the common framed protocol inside one
+ * bidirectional gRPC call per connection, and {@code GrpcCallPipe} adapts that call to a pair of
+ * blocking byte streams.
+ */
+package io.quorate.transport.http;
