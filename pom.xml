@@ -74,7 +74,7 @@
     <module>distribution/packaging/tarball</module>
   </modules>
 
-  <!-- Every version of the build stands here and nowhere else. -->
+  <!-- All dependency and plugin versions are defined here. -->
   <properties>
     <helidon.version>4.5.0</helidon.version>
     <grpc.version>1.85.1</grpc.version>
@@ -84,7 +84,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <jersey.version>4.0.2</jersey.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
-    <!-- The console in the browser: htm with the Preact that it bundles, and charts. Selenium drives its tests. -->
+    <!-- Browser libraries of the console: htm with its bundled Preact, and charts. Selenium drives the console tests. -->
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
     <selenium.version>4.53.0</selenium.version>
@@ -98,7 +98,7 @@
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <xodus.version>2.0.1</xodus.version>
-    <!-- What Xodus 2.0.1 needs: it was built against older ones of these, which are no longer maintained. -->
+    <!-- Dependencies of Xodus 2.0.1, upgraded from the unmaintained versions that it was built against. -->
     <kotlin.version>2.2.0</kotlin.version>
     <kotlin-logging.version>1.7.9</kotlin-logging.version>
     <!-- Maven's resolver in one jar, for etcd plugins install. -->
@@ -119,16 +119,16 @@
 
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Reproducible jars: entries carry this time, not the time of the build. -->
+    <!-- Reproducible builds: the fixed timestamp of jar entries. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- folder: what bin/etcd needs; tarball: also the AOT caches and the plain tarball; all: every format (profile packaging). -->
     <assemble>tarball</assemble>
     <!-- JUnit tags that Surefire and Failsafe skip. The profile packaging clears this. -->
     <excludedGroups>packaging</excludedGroups>
-    <!-- What runs the programs of the build: the toolchain's, unless Maven's own JDK is new enough. -->
+    <!-- The java executable for build programs: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
     <module-info-as-17.phase>process-classes</module-info-as-17.phase>
-    <!-- Extra JVM arguments of all tests. They end before a second compiler pays; long forms get it by -Dtest.jvm= -->
+    <!-- Extra JVM arguments for all tests. Most tests end before C2 pays off; enable it for long runs with -Dtest.jvm= -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <!-- Extra JVM arguments of one module's tests. -->
     <test.jvm.args/>
@@ -196,7 +196,7 @@
         <artifactId>selenium-chrome-driver</artifactId>
         <version>${selenium.version}</version>
       </dependency>
-      <!-- Two companions of the interop client whose later versions are not published. -->
+      <!-- Two dependencies of the interop client whose later versions are not published. -->
       <dependency>
         <groupId>io.grpc</groupId>
         <artifactId>grpc-census</artifactId>
@@ -212,7 +212,7 @@
         <artifactId>grpc-interop-testing</artifactId>
         <version>${grpc.interop.version}</version>
         <exclusions>
-          <!-- What its other programs need, not the client and the service. -->
+          <!-- Needed only by its other programs, not by the test client and service. -->
           <exclusion>
             <groupId>io.grpc</groupId>
             <artifactId>grpc-alts</artifactId>
@@ -760,7 +760,10 @@
           <version>3.16.0</version>
           <configuration>
             <compilerArgs>
-              <!-- gRPC, protobuf and guava publish no module descriptors; requiring them by automatic name is a decision (docs/adr/0003), not a slip. -->
+              <!--
+                gRPC, protobuf and Guava publish no module descriptors, so they are deliberately required as automatic
+                modules (ADR 3).
+              -->
               <arg>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
               <arg>-Werror</arg>
               <!-- Only used where Maven runs on an older JDK and forks a short-lived javac for each module. -->
@@ -883,7 +886,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Finds a JDK 25 or newer by itself when Maven runs on an older one. -->
+        <!-- Selects a JDK 25 or newer automatically when Maven runs on an older one. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
         <version>3.3.0</version>
@@ -894,7 +897,7 @@
             </goals>
             <configuration>
               <version>[25,)</version>
-              <!-- Maven's own, where that is new enough: the compiler then runs inside Maven and stays warm. -->
+              <!-- Prefers Maven's own JDK if it is new enough, so that the compiler runs in-process and stays warm. -->
               <useJdk>IfMatch</useJdk>
             </configuration>
           </execution>
@@ -990,7 +993,10 @@
 
   <profiles>
     <profile>
-      <!-- All but what distribution/start leaves out, which only wants a member that runs: kits, judges, tests and benchmarks. -->
+      <!--
+        The modules that distribution/start skips because a running member does not need them: TCKs, checkers, tests and
+        benchmarks.
+      -->
       <id>whole</id>
       <activation>
         <property>
@@ -1069,7 +1075,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Maven itself runs on a JDK that can do all of the build. -->
+      <!-- Active when Maven itself runs on a JDK that can perform the whole build. -->
       <id>current-jdk</id>
       <activation>
         <jdk>[25,)</jdk>
@@ -1264,7 +1270,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What people who write plugins read in their editors: sources and Javadoc beside the jars (docs/CONTRIBUTING.md). -->
+      <!-- Attaches source and Javadoc jars for plugin authors (docs/CONTRIBUTING.md). -->
       <id>release</id>
       <build>
         <plugins>

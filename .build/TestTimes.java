@@ -13,20 +13,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where the time of the tests goes: {@code TestTimes DIR [SAMPLES]} reads the reports of Surefire
- * and Failsafe below DIR and prints the modules and the longest classes, with their seconds and how
- * much of these the processors did nothing.
+ * Reports test durations. {@code TestTimes DIR [SAMPLES]} reads the Surefire and Failsafe reports
+ * under DIR, and prints each module and the slowest classes with their elapsed time, their CPU time
+ * and the share of idle CPU.
  *
- * <p>SAMPLES has a line for each second or so, {@code MILLIS BUSY}: the time of day and the
- * milliseconds that all processors have worked until then. {@code .ci/run} writes it. Without it
- * nothing is said about waiting.
+ * <p>SAMPLES has about one line per second, {@code MILLIS BUSY}: the wall-clock time, and the
+ * cumulative busy time of all processors, both in milliseconds. {@code .ci/run} writes it. Without
+ * it, the CPU columns are meaningless.
  */
 public final class TestTimes {
     private static final int CLASSES_SHOWN = 40;
     private static final Pattern SUITE = Pattern.compile("<testsuite [^>]*?\\btime=\"([\\d.,]+)\"");
     private static final Pattern REPORT = Pattern.compile("TEST-.*?([^.]+)\\.xml");
 
-    /** One class of tests, or a module, which is their sum. */
+    /** The times of one test class, or their sum for a module. */
     private record Row(String module, String name, double seconds, double busySeconds) {
         Row plus(Row other) {
             return new Row(module, name, seconds + other.seconds, busySeconds + other.busySeconds);
@@ -41,15 +41,15 @@ public final class TestTimes {
                 base,
                 new SimpleFileVisitor<>() {
                     @Override
-                    public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes of) {
-                        // Projects that end-to-end tests build have reports of their own.
+                    public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes attrs) {
+                        // Projects that end-to-end tests build have their own reports.
                         return dir.endsWith("target/members")
                                 ? FileVisitResult.SKIP_SUBTREE
                                 : FileVisitResult.CONTINUE;
                     }
 
                     @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes of)
+                    public FileVisitResult visitFile(Path file, BasicFileAttributes attrs)
                             throws IOException {
                         Matcher name = REPORT.matcher(file.getFileName().toString());
                         if (name.matches()) {
@@ -60,7 +60,7 @@ public final class TestTimes {
                                             module,
                                             name.group(1),
                                             Files.readString(file),
-                                            of.lastModifiedTime().toMillis(),
+                                            attrs.lastModifiedTime().toMillis(),
                                             busy));
                         }
                         return FileVisitResult.CONTINUE;
@@ -82,17 +82,17 @@ public final class TestTimes {
         if (!suite.find()) return new Row(module, name, 0, 0);
         double seconds = Double.parseDouble(suite.group(1).replace(",", ""));
         long start = end - (long) (seconds * 1000);
-        return new Row(module, name, seconds, (worked(busy, end) - worked(busy, start)) / 1000);
+        return new Row(module, name, seconds, (busyAt(busy, end) - busyAt(busy, start)) / 1000);
     }
 
-    /** Busy milliseconds until a time, between two samples in proportion. */
-    private static double worked(TreeMap<Long, Long> busy, long time) {
+    /** Returns the cumulative busy milliseconds at a time, interpolated between samples. */
+    private static double busyAt(TreeMap<Long, Long> busy, long time) {
         Map.Entry<Long, Long> before = busy.floorEntry(time);
         Map.Entry<Long, Long> after = busy.ceilingEntry(time);
         if (before == null || after == null) return 0;
         if (before.equals(after)) return before.getValue();
-        double part = (double) (time - before.getKey()) / (after.getKey() - before.getKey());
-        return before.getValue() + part * (after.getValue() - before.getValue());
+        double fraction = (double) (time - before.getKey()) / (after.getKey() - before.getKey());
+        return before.getValue() + fraction * (after.getValue() - before.getValue());
     }
 
     private static TreeMap<Long, Long> samples(Path file) throws IOException {
@@ -104,12 +104,12 @@ public final class TestTimes {
         return samples;
     }
 
-    private static void print(String kind, List<Row> rows, int most) {
-        System.out.printf("%-64s %8s %8s %8s%n", kind, "seconds", "of CPU", "waiting");
+    private static void print(String kind, List<Row> rows, int maxRows) {
+        System.out.printf("%-64s %8s %8s %8s%n", kind, "seconds", "CPU", "idle");
         int processors = Runtime.getRuntime().availableProcessors();
         rows.stream()
                 .sorted(Comparator.comparingDouble(Row::seconds).reversed())
-                .limit(most)
+                .limit(maxRows)
                 .forEach(row ->
                         System.out.printf(
                                 "%-64s %8.1f %8.1f %7.0f%%%n",

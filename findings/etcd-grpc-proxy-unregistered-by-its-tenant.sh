@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# `etcd grpc-proxy` 3.7.3 with `--namespace` writes its own registration for the resolver into that namespace. So a client that
-# empties "its" keys through the proxy (`del "" --prefix`) deletes the registration too, and the proxy never writes it again,
-# though its lease is kept alive.
+# `etcd grpc-proxy` 3.7.3 with `--namespace` writes its resolver registration inside that namespace. A client that
+# deletes all its keys through the proxy (`del "" --prefix`) therefore deletes the registration too. The proxy never
+# rewrites it, although it keeps its lease alive.
 #
-# The client also finds a key that it has not written. Others that look for proxies at `--resolver-prefix` in etcd itself find
-# none, neither before (the key has the namespace in front) nor after.
+# The client also sees a key that it did not write. Clients that look for proxies under `--resolver-prefix` in etcd
+# itself find none, either before (the key has the namespace prefix) or after the deletion.
 #
-# What helps: a proxy without `--namespace` for the registration, or roles that give clients one more prefix below the namespace.
+# Workaround: register through a proxy without `--namespace`, or use roles to confine clients to a prefix within the
+# namespace.
 #
-# Needs Go and Python. Exits with 0 when etcd still does this.
+# Requires Go and Python. Exits with 0 if etcd still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 member= proxy=
@@ -20,7 +21,7 @@ finish() {
 trap finish EXIT
 cd "$dir"
 
-# `go install` refuses modules with replace directives; a module that requires them may build them.
+# `go install` rejects modules with replace directives, so build from a temporary module that requires them.
 go mod init finding >go.txt 2>&1
 go get go.etcd.io/etcd/server/v3@v3.7.3 go.etcd.io/etcd/etcdctl/v3@v3.7.3 >>go.txt 2>&1 || { cat go.txt; exit 1; }
 go build -o etcd go.etcd.io/etcd/server/v3
@@ -51,7 +52,7 @@ for _ in $(seq 60); do registered && break || sleep 1; done
     echo "leases kept alive: $(./etcdctl --endpoints "$etcd" lease list | grep -c -E '^[0-9a-f]{10,}$')"
 } | tee out.txt
 
-# Seen:
+# Observed:
 #   in etcd: tenant/proxies/127.0.0.1:PORT
 #   the tenant sees: proxies/127.0.0.1:PORT
 #   the tenant deletes all its keys: 1

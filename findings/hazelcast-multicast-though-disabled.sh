@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# A Hazelcast 5.7.0 member with the default configuration joins a multicast group and looks for others there, while its own
-# configuration says that multicast is disabled.
+# A Hazelcast 5.7.0 member with the default configuration joins a multicast group and discovers members there, although
+# its configuration reports that multicast is disabled.
 #
-# `getMulticastConfig().isEnabled()` is false, in the configuration that was passed and in that of the running member. What
-# switches it on is "auto-detection" (`getAutoDetectionConfig()`), a setting beside the joiners: when it finds no cloud, it
-# starts the multicast joiner without touching the flag. Whoever checks the flag to keep two deployments on one network apart
-# finds them merged.
+# `getMulticastConfig().isEnabled()` is false, both in the supplied configuration and in that of the running member. The
+# cause is auto-detection (`getAutoDetectionConfig()`), a separate setting: if it detects no cloud environment, it
+# starts the multicast joiner without changing the flag. Two deployments on one network that rely on the flag for
+# isolation are merged.
 #
-# What helps: `getJoin().getAutoDetectionConfig().setEnabled(false)`, or another joiner that is enabled.
+# Workaround: `getJoin().getAutoDetectionConfig().setEnabled(false)`, or enable another joiner.
 #
-# Needs JDK 17 or newer, Maven and Linux (/proc). Exits with 0 when Hazelcast still does this.
+# Requires JDK 17 or newer, Maven and Linux (/proc). Exits with 0 if Hazelcast still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -59,7 +59,7 @@ JAVA
 java -cp 'lib/*' Finding.java 2>log.txt >out.txt || { cat log.txt; exit 1; }
 cat out.txt
 
-# Seen:
+# Observed:
 #   default: multicast enabled=false, listens to the group=true
 #   without auto-detection: multicast enabled=false, listens to the group=false
 grep -qx 'default: multicast enabled=false, listens to the group=true' out.txt

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Hazelcast 5.7.0 starts on the class path and not on the module path, with the same jars and the same program: there it misses
-# classes of the JDK itself (`NoClassDefFoundError: sun/misc/Unsafe`).
+# Hazelcast 5.7.0 starts on the class path but not on the module path, with the same jars and the same program. On the
+# module path it fails to load JDK classes (`NoClassDefFoundError: sun/misc/Unsafe`).
 #
-# Its jar names a module (`com.hazelcast.core`) but does not describe it, so nothing asks for the JDK's modules that it uses.
-# On the class path all of them are there; a program that is a module gets only those that it and its libraries require.
+# Its jar declares an automatic module name (`com.hazelcast.core`) but has no descriptor, so nothing requires the JDK
+# modules that it uses. On the class path all JDK modules are resolved; a modular program gets only those that it and
+# its libraries require.
 #
-# What helps: `--add-modules java.se,jdk.unsupported,jdk.net`, also for a runtime made by jlink.
+# Workaround: `--add-modules java.se,jdk.unsupported,jdk.net`, also for a runtime built with jlink.
 #
-# Needs JDK 17 or newer and Maven. Exits with 0 when Hazelcast still does this.
+# Requires JDK 17 or newer and Maven. Exits with 0 if Hazelcast still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -62,7 +63,7 @@ run() {
     run "module path with more modules" --add-modules java.se,jdk.unsupported,jdk.net -p classes:lib -m finding/finding.Finding
 } | tee out.txt
 
-# Seen:
+# Observed:
 #   class path: starts
 #   module path: misses sun/misc/Unsafe
 #   module path with more modules: starts

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Helidon WebServer 4.5.0 answers a request of HTTP/1.0 with "505 HTTP Version Not Supported", and no setting changes that.
+# Helidon WebServer 4.5.0 responds to HTTP/1.0 requests with "505 HTTP Version Not Supported", and this is not
+# configurable.
 #
-# HTTP/1.0 is what HAProxy's `option httpchk` sends unless it is told otherwise, and what ApacheBench (`ab`) and older probes
-# speak. Behind such a check a service on Helidon is DOWN for ever, while curl shows it to be well. RFC 9110 (6.2) lets a
-# server refuse a major version; 1.0 has the same one as 1.1, which Helidon serves.
+# HAProxy's `option httpchk` uses HTTP/1.0 by default, as do ApacheBench (`ab`) and older probes. Such a health check
+# reports a Helidon service as permanently DOWN, while curl shows it as healthy. RFC 9110 (6.2) allows a server to
+# reject a major version, but 1.0 has the same major version as 1.1, which Helidon supports.
 #
-# What helps: `http-check send ver HTTP/1.1 hdr Host x` in HAProxy, `wrk` or `hey` in place of `ab`.
+# Workaround: `http-check send ver HTTP/1.1 hdr Host x` in HAProxy, and `wrk` or `hey` instead of `ab`.
 #
-# Needs JDK 21 or newer and Maven. Exits with 0 when Helidon still does this.
+# Requires JDK 21 or newer and Maven. Exits with 0 if Helidon still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -56,7 +57,7 @@ JAVA
 java -cp 'lib/*' Finding.java 2>log.txt >out.txt || { cat log.txt; exit 1; }
 cat out.txt
 
-# Seen:
+# Observed:
 #   HTTP/1.1 -> HTTP/1.1 200 OK
 #   HTTP/1.0 -> HTTP/1.1 505 HTTP Version Not Supported
 grep -q '^HTTP/1.1 -> HTTP/1.1 200 ' out.txt

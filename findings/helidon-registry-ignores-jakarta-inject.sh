@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Helidon's service registry 4.5.0 does not see classes with jakarta.inject's annotations: they compile, its annotation
-# processor runs over them without a word, and at run time the service is "not found".
+# Helidon's service registry 4.5.0 ignores classes with jakarta.inject annotations. They compile, its annotation
+# processor reports nothing, and at run time the service is "not found".
 #
-# The registry has annotations of its own (`@Service.Singleton`, `@Service.Inject`) for the same things. A class that was
-# written for another injector, or a library's, is no service until they are put beside the standard ones, and nothing but the failing
-# look-up says so.
+# The registry has its own equivalent annotations (`@Service.Singleton`, `@Service.Inject`). A class written for another
+# injector, or one from a library, is not a service until those are added, and only the failed lookup reveals this.
 #
-# Needs JDK 21 or newer and Maven. Exits with 0 when Helidon still does this.
+# Requires JDK 21 or newer and Maven. Exits with 0 if Helidon still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -59,7 +58,7 @@ javac -proc:full -d classes -cp 'lib/*' src/finding/*.java 2>&1 | tee javac.txt
 java -cp 'classes:lib/*' finding.Finding 2>log.txt >out.txt || { cat log.txt; exit 1; }
 cat out.txt
 
-# Seen, with nothing from javac:
+# Observed, with no output from javac:
 #   @Service.Singleton: found
 #   @jakarta.inject.Singleton: not found
 ! grep -q -i -E 'warning|error' javac.txt

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Each Helidon WebServer 4.5.0 leaves a thread behind when it is stopped, "helidon-idle-connection-timer", and that thread keeps the
-# server's routing, with all that its handlers refer to, from being collected.
+# Each stopped Helidon WebServer 4.5.0 leaks a thread, "helidon-idle-connection-timer", which prevents the server's
+# routing and everything that its handlers refer to from being garbage-collected.
 #
-# It hurts programs that start and stop many servers in one JVM, such as test suites: threads and heap grow with each. No setting
-# switches the timer off, and nothing public leads to it.
+# This affects programs that start and stop many servers in one JVM, such as test suites: thread count and heap use grow
+# with each server. The timer cannot be disabled, and no public API exposes it.
 #
-# What helps: share servers among tests, and let handlers drop their data at the stop. Helidon's pull request 11979 cancels the
-# timer's task, in the line 27.
+# Workaround: share servers between tests, and make handlers release their data on shutdown. Helidon's pull request
+# 11979 cancels the timer task in release line 27.
 #
-# Needs JDK 21 or newer and Maven. Exits with 0 when Helidon still does this.
+# Requires JDK 21 or newer and Maven. Exits with 0 if Helidon still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -59,5 +59,5 @@ JAVA
 java -cp 'lib/*' Finding.java 2>log.txt >out.txt || { cat log.txt; exit 1; }
 cat out.txt
 
-# Seen, after five servers were stopped:
+# Observed after stopping five servers:
 grep -qx 'timers 5, handlers 5' out.txt

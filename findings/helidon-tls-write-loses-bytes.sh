@@ -3,15 +3,15 @@
 # meets a handshake message: the handshake code clears the buffer that holds the bytes not yet encrypted.
 #
 # 1. A write before the first read starts the handshake, and its bytes are lost. WebServer does not read first on a listener
-#    with a single ServerConnectionSelector, so a protocol in which the server speaks first loses its greeting. With HTTP/2
+#    with a single ServerConnectionSelector, so a protocol in which the server speaks first loses its first message. With HTTP/2
 #    the client misses SETTINGS and WINDOW_UPDATE, and stalls after 64 KiB.
 # 2. A large write during which the JDK updates its TLS 1.3 keys loses a few hundred bytes from its middle. By default that
 #    happens once per 128 GiB on a connection; this script lowers the limit.
 #
-# What helps: read before the first write; and for key updates, an SSLEngine wrapper that does not report NEED_WRAP while
+# Workaround: read before the first write; and for key updates, an SSLEngine wrapper that does not report NEED_WRAP while
 # application data remains.
 #
-# Needs JDK 21 or newer and Maven. Exits with 0 when Helidon still does this.
+# Requires JDK 21 or newer and Maven. Exits with 0 if Helidon still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT

@@ -5,9 +5,9 @@
 # Go, curl and OpenSSL send such names. The JDK's own client silently omits them, so tests written in Java pass and only other
 # clients fail. No SSLParameters setting or SNIMatcher helps: the name is rejected while the extension is parsed.
 #
-# What helps: -Djdk.tls.server.disableExtensions=server_name, for the whole JVM. The server then cannot select a certificate by name.
+# Workaround: -Djdk.tls.server.disableExtensions=server_name, for the whole JVM. The server then cannot select a certificate by name.
 #
-# Needs JDK 25 (JAVA_HOME) and openssl. Exits with 0 when the JDK still does this.
+# Requires JDK 25 (JAVA_HOME) and openssl. Exits with 0 if the JDK still behaves this way.
 set -euo pipefail
 bin=${JAVA_HOME:+$JAVA_HOME/bin/}
 "${bin}java" -version 2>&1 | grep 'version "25' || { echo "set JAVA_HOME to a JDK 25" >&2; exit 2; }

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# jetcd 0.8.7 calls a watch listener's `onError` when the connection to etcd is lost, and the watch goes on all the same: after
-# etcd is back it delivers the next events to the same listener.
+# jetcd 0.8.7 calls a watch listener's `onError` when the connection to etcd is lost, but the watch continues: once etcd
+# is back, it delivers further events to the same listener.
 #
-# In gRPC's and in reactive streams' contracts `onError` is the last word, so that the natural thing to do in it is to watch
-# again. Each restart of a member then leaves one more live watch behind, and every event is handled twice, thrice, and so on.
-# `Watcher.isClosed()` tells the two kinds of errors apart: it is false here, and true when the watch has really ended.
+# In gRPC and in Reactive Streams, `onError` is terminal, so the natural reaction is to create a new watch. Each restart
+# of a member then leaks one more live watch, and every event is handled multiple times. `Watcher.isClosed()`
+# distinguishes the two cases: it is false here, and true if the watch has really ended.
 #
-# Needs JDK 17 or newer, Maven and Debian's apt-get. Exits with 0 when jetcd still does this.
+# Requires JDK 17 or newer, Maven and Debian's apt-get. Exits with 0 if jetcd still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -89,7 +89,7 @@ class Finding {
 
             member = etcd.start();
             client.getKVClient().put(bytes("key"), bytes("2")).get(60, TimeUnit.SECONDS);
-            // More than one onError may come while etcd is away.
+            // onError may be called several times while etcd is down.
             while ("onError".equals(calls.peek())) calls.take();
             expect("onNext 2");
         } finally {
@@ -103,7 +103,7 @@ JAVA
 java -cp 'lib/*' Finding.java 2>log.txt >out.txt || { cat log.txt out.txt; exit 1; }
 cat out.txt
 
-# Seen:
+# Observed:
 #   onNext 1
 #   onError
 #   closed: false

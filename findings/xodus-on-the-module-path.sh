@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# JetBrains Xodus 2.0.1 cannot be used from a module: its own jars have packages in common, and Java starts no program with two
-# modules on its path that share one.
+# JetBrains Xodus 2.0.1 cannot be used on the module path: its jars have split packages, and the JVM does not start if
+# two modules contain the same package.
 #
-# Nothing is said while such a program is compiled against the one jar that it names, nor by Maven, which puts all of them on the path.
+# Neither javac, which compiles against the one required jar, nor Maven, which puts all of them on the module path,
+# reports a problem.
 #
-# What helps: the class path for the whole program, or one jar made of all of them (the shade plugin), with a descriptor of its own.
+# Workaround: run the whole program on the class path, or merge the jars with the shade plugin and add a module
+# descriptor.
 #
-# Needs JDK 17 or newer, Maven and unzip. Exits with 0 when Xodus is still like this.
+# Requires JDK 17 or newer, Maven and unzip. Exits with 0 if Xodus still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -24,7 +26,7 @@ POM
 mvn -q -B dependency:copy-dependencies -DoutputDirectory=lib
 mkdir xodus && mv lib/xodus-*.jar xodus/
 
-# The packages that more than one of its jars has.
+# Lists the packages that occur in more than one jar.
 for jar in xodus/*.jar; do
     unzip -Z1 "$jar" '*.class' | grep -v -e META-INF -e module-info | sed 's,/[^/]*$,,' | sort -u | sed "s,$, $(basename "$jar"),"
 done | awk '{ jars[$1] = jars[$1] " " $2; count[$1]++ } END { for (p in count) if (count[p] > 1) print p ":" jars[p] }' | sort | tee shared.txt
@@ -35,7 +37,7 @@ javac -d classes src/Finding.java
 echo "class path: $(java -cp 'classes:lib/*:xodus/*' Finding 2>&1)" | tee out.txt
 echo "module path: $(java -p xodus:lib --add-modules ALL-MODULE-PATH -cp classes Finding 2>&1 | grep -o '[A-Za-z]*Exception.*' || true)" | tee -a out.txt
 
-# Seen:
+# Observed:
 #   jetbrains/exodus/crypto: xodus-environment-2.0.1.jar xodus-openAPI-2.0.1.jar
 #   … and four more packages
 #   class path: starts

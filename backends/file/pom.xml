@@ -32,7 +32,7 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Runs the contract suite against backends that are wrong on purpose. -->
+    <!-- Runs the TCK against deliberately defective backends. -->
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>

@@ -13,7 +13,7 @@
   <description>JetBrains Xodus, repackaged unchanged as a single JPMS module.</description>
 
   <dependencies>
-    <!-- Merged into this jar, so nobody gets them a second time. -->
+    <!-- Shaded into this jar, so dependents must not inherit them. -->
     <dependency>
       <groupId>org.jetbrains.xodus</groupId>
       <artifactId>xodus-environment</artifactId>
@@ -76,7 +76,7 @@
         <configuration>
           <archive>
             <manifestEntries>
-              <!-- For the SBOM: Maven's graph does not show what is inside a jar. -->
+              <!-- For the SBOM, because Maven's dependency graph does not show shaded content. -->
               <Merged-Artifacts>org.jetbrains.xodus:xodus-environment:${xodus.version} org.jetbrains.xodus:xodus-openAPI:${xodus.version} org.jetbrains.xodus:xodus-utils:${xodus.version} io.github.microutils:kotlin-logging:${kotlin-logging.version}</Merged-Artifacts>
             </manifestEntries>
           </archive>

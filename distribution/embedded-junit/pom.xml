@@ -46,7 +46,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- These tests run as those of most projects do; distribution/embedded has the module path. -->
+          <!-- Runs on the class path, like the tests of most projects. distribution/embedded covers the module path. -->
           <useModulePath>false</useModulePath>
         </configuration>
       </plugin>

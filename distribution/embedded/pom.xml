@@ -13,7 +13,7 @@
   <description>Runs a Quorate server or cluster inside the calling JVM.</description>
 
   <properties>
-    <!-- The tests are a client, which the module itself is not. -->
+    <!-- Only the tests use a client. -->
     <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.proto,com.google.protobuf,io.grpc</test.jvm.args>
   </properties>
 

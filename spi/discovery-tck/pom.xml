@@ -21,7 +21,7 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
     </dependency>
-    <!-- Runs the contract suite against plugins that are wrong on purpose. -->
+    <!-- Runs the TCK against deliberately defective plugins. -->
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>

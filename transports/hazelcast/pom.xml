@@ -13,12 +13,12 @@
   <description>Optional peer transport over the topics of a Hazelcast cluster.</description>
 
   <properties>
-    <!-- Hazelcast's classes name annotations that are not in its jar. -->
+    <!-- Hazelcast's classes refer to annotations that are not in its jar. -->
     <lint.off>,-classfile</lint.off>
   </properties>
 
   <dependencies>
-    <!-- Provided: the server has both, and a plugin must not bring others. -->
+    <!-- The server provides both; the plugin must not bundle them. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-transport</artifactId>
@@ -34,7 +34,7 @@
       <artifactId>hazelcast</artifactId>
     </dependency>
     <dependency>
-      <!-- To measure beside it. -->
+      <!-- The baseline for the comparison benchmark. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-tcp</artifactId>
       <scope>test</scope>
@@ -59,7 +59,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- target/plugin/hazelcast is what goes into plugins/ of a server. -->
+        <!-- Copy target/plugin/hazelcast into the server's plugins/ directory. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

@@ -23,7 +23,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The name server for tests, which others use too. -->
+        <!-- Publishes the fake name server for the tests of other modules. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -39,7 +39,7 @@
 
   <profiles>
     <profile>
-      <!-- The test-jar goal resolves test dependencies, and a quick build does not make this one. -->
+      <!-- The test-jar goal resolves test dependencies, which a quick build does not produce. -->
       <id>whole</id>
       <activation>
         <property>

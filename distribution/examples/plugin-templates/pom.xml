@@ -8,7 +8,7 @@
   <packaging>pom</packaging>
   <name>Plugins of Quorate to begin with</name>
 
-  <!-- Keep those that you need. -->
+  <!-- Remove the modules that you do not need. -->
   <modules>
     <module>storage</module>
     <module>discovery</module>

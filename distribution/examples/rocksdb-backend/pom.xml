@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A vendor's project: its own build, its own module, the server's published artifacts. docs/extending/storage-plugin.md walks through it. -->
+<!-- A standalone vendor project that builds against the published artifacts. See docs/extending/storage-plugin.md. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -30,7 +30,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Provided: the server has the SPI, the plugin must not bring another. -->
+    <!-- The server provides the SPI; the plugin must not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage</artifactId>
@@ -112,7 +112,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- target/plugin/rocks is what goes into plugins/ of a server. -->
+        <!-- Copy target/plugin/rocks into the server's plugins/ directory. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.11.0</version>

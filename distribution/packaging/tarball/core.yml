@@ -1,4 +1,4 @@
-# The plain core: the v3 API, on our own storage and over plain sockets.
+# The minimal distribution: the v3 API, with the built-in storage and the TCP transport.
 name: quorate-core
 product: Quorate Core
 without:

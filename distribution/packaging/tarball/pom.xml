@@ -38,7 +38,7 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-tcp-gateway</artifactId>
     </dependency>
-    <!-- Not for lib: see the execution below. -->
+    <!-- Not copied to lib; see the execution below. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-maven-resolver</artifactId>
@@ -65,7 +65,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- What etcd plugins install resolves artifacts with, on a class path of its own. -->
+            <!-- The resolver for etcd plugins install, which runs on a separate class path. -->
             <id>maven</id>
             <phase>package</phase>
             <goals>
@@ -105,7 +105,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Puts the scripts beside the jars, collects licenses, records the AOT cache, runs quorate-pack. -->
+        <!-- Adds the scripts, collects licenses, records the AOT cache and runs quorate-pack. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
@@ -144,7 +144,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Coordinates, licenses and the graph of all jars, which quorate-pack works from. -->
+            <!-- The coordinates, licenses and dependency graph of all jars, as input for quorate-pack. -->
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
             <executions>

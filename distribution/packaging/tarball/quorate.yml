@@ -1,2 +1,3 @@
-# Our own distribution: all modules, and etcd's defaults. `mvn package` makes it; docs/extending/custom-distribution.md has the keys.
+# The standard distribution: all modules, with etcd's defaults. `mvn package` builds it. The keys are described in
+# docs/extending/custom-distribution.md.
 name: quorate

@@ -13,7 +13,7 @@
   <description>The etcd executable: parses flags, environment variables and the configuration file, and starts the server.</description>
 
   <properties>
-    <!-- The commit that is built, as the version output names it: -Dgit.sha=... -->
+    <!-- The commit hash for the version output: -Dgit.sha=... -->
     <git.sha>unknown</git.sha>
   </properties>
 

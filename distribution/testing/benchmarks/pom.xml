@@ -61,7 +61,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- What `run` puts on the module path. -->
+        <!-- Copies the dependencies that `run` puts on the module path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

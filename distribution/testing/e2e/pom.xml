@@ -20,16 +20,16 @@
     <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} "-Dquorate.home=${quorate.home}"
       "-Dquorate.base=${maven.multiModuleProjectDirectory}" -Dquorate.version=${project.version}
       "-Dmaven.home=${maven.home}" "-Dmaven.repository=${settings.localRepository}"</test.jvm.args>
-    <!-- There are no main classes, so the compiler finds no folder of them. -->
+    <!-- There are no main classes, so their output directory does not exist. -->
     <lint.off>,-path</lint.off>
-    <!-- There is no artifact either. -->
+    <!-- The module produces no artifact. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
     <dependency>
-      <!-- Only so that the tarball is built first; nothing of it comes on the class path. -->
+      <!-- Only orders the build after the tarball; it adds nothing to the class path. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-tarball</artifactId>
       <version>${project.version}</version>
@@ -43,7 +43,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Likewise the kit, which the example of a vendor's plugin is built with. -->
+      <!-- Build order only: the example plugin is built with the TCK. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage-tck</artifactId>
       <version>${project.version}</version>
@@ -90,7 +90,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Likewise the transport that is installed by command. -->
+      <!-- Build order only: tests install this transport as a plugin. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-hazelcast</artifactId>
       <version>${project.version}</version>
@@ -104,13 +104,13 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- The generated messages, to compare answers field by field. -->
+      <!-- The generated messages, to compare responses field by field. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-proto</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Whose retries are to be judged too. -->
+      <!-- Our client, whose retries the linearizability tests also check. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-client</artifactId>
       <scope>test</scope>
@@ -122,7 +122,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- A name server. -->
+      <!-- The fake name server. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-dns</artifactId>
       <type>test-jar</type>
@@ -177,7 +177,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Tests only: there is nothing to pack. -->
+            <!-- This module has only tests, so there is nothing to package. -->
             <id>default-jar</id>
             <phase>none</phase>
           </execution>

@@ -13,7 +13,7 @@
   <description>JMH microbenchmarks of the hot paths.</description>
 
   <properties>
-    <!-- Of the code that JMH generates. -->
+    <!-- Warnings in the code that JMH generates. -->
     <lint.off>,-this-escape,-rawtypes,-unchecked,-static,-cast</lint.off>
   </properties>
 
@@ -68,7 +68,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- What `distribution/testing/benchmarks/run jmh` puts on the class path. -->
+        <!-- Copies the dependencies that `distribution/testing/benchmarks/run jmh` puts on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

@@ -21,7 +21,7 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-common</artifactId>
     </dependency>
-    <!-- Libraries of the browser. The three files that it needs of them are packed into our jar. -->
+    <!-- Browser libraries. The three files that the console uses are copied into our jar. -->
     <dependency>
       <groupId>org.mvnpm</groupId>
       <artifactId>htm</artifactId>
@@ -77,7 +77,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- By these files the bill of materials knows what is inside of our jar. -->
+            <!-- These files let the SBOM list the libraries bundled in our jar. -->
             <id>origins</id>
             <phase>generate-resources</phase>
             <goals>

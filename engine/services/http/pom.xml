@@ -13,7 +13,7 @@
   <description>The plain HTTP endpoints of a member: version, health, metrics, debug and peer endpoints.</description>
 
   <properties>
-    <!-- The tests are a plain HTTP client; the module itself needs none. -->
+    <!-- Only the tests use an HTTP client. -->
     <test.jvm.args>--add-modules java.net.http --add-reads io.quorate.engine.service.http=java.net.http</test.jvm.args>
   </properties>
 

@@ -10,7 +10,7 @@
   <artifactId>discovery</artifactId>
 
   <dependencies>
-    <!-- Provided: the server has it, and the plugin must not bring another. -->
+    <!-- The server provides the SPI; the plugin must not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-discovery</artifactId>

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes src/test/resources/etcd-VERSION.zip: the data directory of a real etcd that has seen a bit of everything.
+# Creates src/test/resources/etcd-VERSION.zip: the data directory of a real etcd after a mix of v2 operations.
 #
-#   make-datadir.sh ETCD VERSION [FLAG...]     as in: make-datadir.sh /usr/bin/etcd 3.4.23 --enable-v2
+#   make-datadir.sh ETCD VERSION [FLAG...]     example: make-datadir.sh /usr/bin/etcd 3.4.23 --enable-v2
 #
 # etcd 2.3.8 is built by: go get github.com/coreos/etcd@v2.3.8+incompatible && go build github.com/coreos/etcd
 set -euo pipefail
@@ -26,39 +26,39 @@ trap 'kill $server 2>/dev/null || true; rm -rf "$dir"' EXIT
 until curl -fs $client/health | grep -q true; do sleep 0.2; done
 sleep 1
 
-ask() { # METHOD PATH [FORM FIELD...]
+request() { # METHOD PATH [FORM FIELD...]
     local method=$1 path=$2 fields=()
     shift 2
     for field in "$@"; do fields+=(--data-urlencode "$field"); done
-    curl -sS -o "$dir/answer" -X "$method" "$client$path" "${fields[@]}"
+    curl -sS -o "$dir/response" -X "$method" "$client$path" "${fields[@]}"
 }
 
-curl -sS -o "$dir/answer" -X PUT -d '{"user":"root","password":"pw"}' $client/v2/auth/users/root
-ask PUT /v2/keys/message value=Hello
-ask PUT '/v2/keys/message?prevValue=Hello' 'value=<b> & "ü" 😀'
-ask PUT '/v2/keys/message?prevValue=Hello' value=lost
-ask PUT /v2/keys/dir/a value=1
-ask PUT /v2/keys/dir/b value=2
-ask PUT /v2/keys/_hidden/c value=3
-ask PUT /v2/keys/lives value=long ttl=3155760000
-ask PUT /v2/keys/dies value=soon ttl=1
-ask PUT /v2/keys/empty dir=true
-for i in 1 2 3; do ask POST /v2/keys/queue value=job$i; done
-ask DELETE '/v2/keys/queue/nothing'
-for i in $(seq 25); do ask PUT /v2/keys/count value=$i; done
-curl -sS -o "$dir/answer" -X PUT -H 'Content-Type: application/json' -d "{\"peerURLs\":[\"$peer\"]}" \
+curl -sS -o "$dir/response" -X PUT -d '{"user":"root","password":"pw"}' $client/v2/auth/users/root
+request PUT /v2/keys/message value=Hello
+request PUT '/v2/keys/message?prevValue=Hello' 'value=<b> & "ü" 😀'
+request PUT '/v2/keys/message?prevValue=Hello' value=lost
+request PUT /v2/keys/dir/a value=1
+request PUT /v2/keys/dir/b value=2
+request PUT /v2/keys/_hidden/c value=3
+request PUT /v2/keys/lives value=long ttl=3155760000
+request PUT /v2/keys/dies value=soon ttl=1
+request PUT /v2/keys/empty dir=true
+for i in 1 2 3; do request POST /v2/keys/queue value=job$i; done
+request DELETE '/v2/keys/queue/nothing'
+for i in $(seq 25); do request PUT /v2/keys/count value=$i; done
+curl -sS -o "$dir/response" -X PUT -H 'Content-Type: application/json' -d "{\"peerURLs\":[\"$peer\"]}" \
     "$client/v2/members/$(curl -sS $client/v2/members | sed 's/.*"id":"\([0-9a-f]*\)".*/\1/')"
 sleep 2
-ask DELETE '/v2/keys/dir/b'
-index=$(curl -sS -D - -o "$dir/answer" "$client/v2/keys/count?prevIndex=1" | tr -d '\r' | sed -n 's/^X-Etcd-Index: //ip')
-modified=$(sed 's/.*"modifiedIndex":\([0-9]*\).*/\1/' "$dir/answer")
-ask PUT "/v2/keys/count?prevIndex=$modified" value=end
-ask PUT '/v2/keys/lives?prevExist=true' refresh=true ttl=3155760000
-echo "etcd said: index $((index + 2))"
+request DELETE '/v2/keys/dir/b'
+index=$(curl -sS -D - -o "$dir/response" "$client/v2/keys/count?prevIndex=1" | tr -d '\r' | sed -n 's/^X-Etcd-Index: //ip')
+modified=$(sed 's/.*"modifiedIndex":\([0-9]*\).*/\1/' "$dir/response")
+request PUT "/v2/keys/count?prevIndex=$modified" value=end
+request PUT '/v2/keys/lives?prevExist=true' refresh=true ttl=3155760000
+echo "expected index: $((index + 2))"
 
 kill $server
 wait $server || true
-# Reserved space would be most of it.
+# Trims the preallocated space, which would dominate the archive.
 for file in "$dir"/data/member/wal/*.wal; do perl -0777 -pi -e 's/\0+\z/"\0" x 64/e' "$file"; done
 rm -f "$dir"/data/member/wal/*.tmp
 rm -f "$resources/etcd-$version.zip"

@@ -1,10 +1,10 @@
-// Judges the certificates of CertificateCasesTest as etcd's tools do.
+// Verifies the certificates of CertificateCasesTest with Go's TLS stack, as etcd's tools do.
 //
-//	go run judge.go FOLDER
+//	go run judge.go DIR
 //
-// FOLDER/cases.txt has a line for each case: its folder, and the host that a client connects to, or
-// "-" where a server judges a client. In the case's folder are cert.pem, key.pem and ca.pem. For each
-// case a line is written: its folder, a tab, and what was said; "ok" for good certificates.
+// DIR/cases.txt has one line per case: its directory, and the host that the client connects to, or "-" if a server
+// verifies a client certificate. Each case directory contains cert.pem, key.pem and ca.pem. The output has one line per
+// case: its directory, a tab, and the error message or "ok".
 package main
 
 import (
@@ -20,24 +20,24 @@ import (
 )
 
 func main() {
-	folder := os.Args[1]
-	cases, err := os.Open(filepath.Join(folder, "cases.txt"))
+	dir := os.Args[1]
+	cases, err := os.Open(filepath.Join(dir, "cases.txt"))
 	check(err)
 	var first *tls.Certificate
 	for lines := bufio.NewScanner(cases); lines.Scan(); {
 		name, host, _ := strings.Cut(lines.Text(), " ")
-		own, err := tls.LoadX509KeyPair(filepath.Join(folder, name, "cert.pem"), filepath.Join(folder, name, "key.pem"))
+		presented, err := tls.LoadX509KeyPair(filepath.Join(dir, name, "cert.pem"), filepath.Join(dir, name, "key.pem"))
 		if err == nil {
 			if first == nil {
-				first = &own
+				first = &presented
 			}
-			err = judge(own, *first, host, pool(filepath.Join(folder, name, "ca.pem")))
+			err = verify(presented, *first, host, pool(filepath.Join(dir, name, "ca.pem")))
 		}
-		said := "ok"
+		verdict := "ok"
 		if err != nil {
-			said = err.Error()
+			verdict = err.Error()
 		}
-		fmt.Printf("%s\t%s\n", name, said)
+		fmt.Printf("%s\t%s\n", name, verdict)
 	}
 }
 
@@ -62,38 +62,38 @@ func connected() (net.Conn, net.Conn) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)
 	defer listener.Close()
-	near, err := net.Dial("tcp", listener.Addr().String())
+	verifier, err := net.Dial("tcp", listener.Addr().String())
 	check(err)
-	far, err := listener.Accept()
+	presenter, err := listener.Accept()
 	check(err)
 	end := time.Now().Add(time.Minute)
-	check(near.SetDeadline(end))
-	check(far.SetDeadline(end))
-	return near, far
+	check(verifier.SetDeadline(end))
+	check(presenter.SetDeadline(end))
+	return verifier, presenter
 }
 
-// judge shakes hands and returns what the side says that looks at own.
-func judge(own, any tls.Certificate, host string, trusted *x509.CertPool) error {
-	near, far := connected()
-	defer near.Close()
-	defer far.Close()
+// verify performs a handshake and returns the error of the side that verifies the presented certificate.
+func verify(presented, serverCert tls.Certificate, host string, trusted *x509.CertPool) error {
+	verifier, presenter := connected()
+	defer verifier.Close()
+	defer presenter.Close()
 	if host != "-" {
-		go tls.Server(far, &tls.Config{Certificates: []tls.Certificate{own}}).Handshake()
-		return tls.Client(near, &tls.Config{RootCAs: trusted, ServerName: host}).Handshake()
+		go tls.Server(presenter, &tls.Config{Certificates: []tls.Certificate{presented}}).Handshake()
+		return tls.Client(verifier, &tls.Config{RootCAs: trusted, ServerName: host}).Handshake()
 	}
-	client := tls.Client(far, &tls.Config{
+	client := tls.Client(presenter, &tls.Config{
 		InsecureSkipVerify: true,
-		// As etcd's clients, which show theirs to every server.
+		// Like etcd's clients, presents the certificate to every server.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &own, nil
+			return &presented, nil
 		},
 	})
 	go func() {
 		client.Handshake()
 		client.Read(make([]byte, 1))
 	}()
-	return tls.Server(near, &tls.Config{
-		Certificates: []tls.Certificate{any},
+	return tls.Server(verifier, &tls.Config{
+		Certificates: []tls.Certificate{serverCert},
 		ClientCAs:    trusted,
 		ClientAuth:   tls.RequireAndVerifyClientCert,
 	}).Handshake()

@@ -16,7 +16,7 @@
 # A normal start never records: the training run opens ports that the configuration does not name.
 # With a current cache the script does not fork, which would take as long as starting the JVM.
 
-# The cache is mapped where it was made for: to move it, the JVM would read and copy all of it (ADR 27).
+# Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
@@ -41,18 +41,18 @@ find_java() {
     [ -n "$major" ] || major=$(java_major "$candidate")
     [ "${major:-0}" -ge 25 ] 2>/dev/null && { echo "$real"; return 0; }
   done
-  echo "$tool: no JDK 25 or newer found; install one and set JAVA_HOME to it, or use the tarball with the runtime inside" >&2
+  echo "$tool: no JDK 25 or newer found; install one and set JAVA_HOME to it, or use the tarball that includes a runtime" >&2
   return 1
 }
 
-# The JDK that was asked for, in words that say whether $java is it.
-ask() {
-  asked=$jdk
-  [ -z "$asked" ] || [ ! "$asked/bin/java" -ef "$java" ] || asked="this one"
+# Sets requested_jdk to the preferred JDK, or to "selected" if that is the JDK of $java.
+identify_requested_jdk() {
+  requested_jdk=$jdk
+  [ -z "$requested_jdk" ] || [ ! "$requested_jdk/bin/java" -ef "$java" ] || requested_jdk="selected"
 }
 
-# What the cache holds for: the build of $java, this place, these jars.
-describe() {
+# Sets fingerprint to what the cache is valid for: the build of $java, the installation directory and the jars.
+compute_fingerprint() {
   build=
   if [ -r "${java%/bin/java}/release" ]; then
     while IFS= read -r line; do
@@ -62,29 +62,29 @@ describe() {
   sum=
   [ ! -r "$home/lib/jars.sha256" ] || IFS= read -r sum <"$home/lib/jars.sha256"
   set -- "$home"/lib/*.jar
-  described="$build $sum $*"
+  fingerprint="$build $sum $*"
 }
 
-# Whether the start before has found the Java for this one, and a cache for it.
+# Succeeds if the stamp of an earlier start names the JDK to use and its cache is current.
 is_stamped() {
-  { IFS= read -r java && IFS= read -r asked_then && IFS= read -r stamped; } 2>/dev/null <"$stamp" || return 1
+  { IFS= read -r java && IFS= read -r stamped_jdk && IFS= read -r stamped_fingerprint; } 2>/dev/null <"$stamp" || return 1
   [ -x "$java" ] || return 1
-  ask
-  [ "$asked_then" = "$asked" ] && is_current
+  identify_requested_jdk
+  [ "$stamped_jdk" = "$requested_jdk" ] && is_current
 }
 
 is_current() {
-  describe
-  [ "$stamped" = "$described" ] || return 1
+  compute_fingerprint
+  [ "$stamped_fingerprint" = "$fingerprint" ] || return 1
   for jar in "$home"/lib/*.jar; do
     [ ! "$jar" -nt "$stamp" ] || return 1
   done
 }
 
 write_stamp() {
-  ask
-  describe
-  printf '%s\n' "$java" "$asked" "$described" >"$stamp"
+  identify_requested_jdk
+  compute_fingerprint
+  printf '%s\n' "$java" "$requested_jdk" "$fingerprint" >"$stamp"
 }
 
 # Records the AOT cache for this directory and JDK in the foreground. The stamp is written last, so an interrupted
@@ -96,16 +96,18 @@ record() {
     exit 1
   fi
   rm -f "$stamp" "$cache"
-  # The cache is to say nothing of these methods. What loads and links classes is hot in the recording only, and each start
-  # would compile it. Ciphers and checksums would wait long for the optimizing compiler, which makes them many times as fast.
-  unrecorded=-XX:CompileCommand=quiet
+  # Excludes these methods from the recorded profile. Class loading and linking are hot only during the training run,
+  # but every start would compile them. Ciphers and checksums would wait a long time for C2, which makes them many times
+  # faster.
+  exclusions=-XX:CompileCommand=quiet
   for prefix in java.lang.invoke java.lang.classfile java.lang.constant java.lang.module java.util.jar java.util.zip \
       java.util.regex sun.invoke jdk.internal.classfile jdk.internal.constant jdk.internal.jimage jdk.internal.loader jdk.internal.module \
       com.sun.crypto.provider sun.security.provider; do
-    unrecorded="$unrecorded -XX:CompileCommand=exclude,$prefix*::*"
+    exclusions="$exclusions -XX:CompileCommand=exclude,$prefix*::*"
   done
-  # Without the optimizing compiler: each start would repeat its work at once, when a member has no time for it.
-  if ! "$java" -XX:TieredStopAtLevel=2 $unrecorded $jvm ${QUORATE_JAVA_OPTS-} -XX:AOTCacheOutput="$cache" \
+  # Records without C2. Otherwise every start would repeat its compilations immediately, competing with the member for
+  # CPU.
+  if ! "$java" -XX:TieredStopAtLevel=2 $exclusions $jvm ${QUORATE_JAVA_OPTS-} -XX:AOTCacheOutput="$cache" \
       -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
     rm -f "$cache"
     echo "$tool: cannot record the AOT cache, see $cache.log; $tool also works without it" >&2
@@ -140,12 +142,12 @@ isolate() {
 }
 
 start() {
-  java= stamped= cached=yes
+  java= stamped_fingerprint= cached=yes
   if ! is_stamped; then
-    before=$java
+    stamped_java=$java
     java=$(find_java) || exit 1
-    # With JAVA_HOME once set and once not, both may mean the same Java.
-    if [ "$java" = "$before" ] && is_current; then
+    # The same JDK may be selected with and without JAVA_HOME.
+    if [ "$java" = "$stamped_java" ] && is_current; then
       [ ! -w "$stamp" ] || write_stamp
     else
       cached=

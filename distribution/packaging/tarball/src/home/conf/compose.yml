@@ -1,4 +1,4 @@
-# A cluster of three on one machine: docker compose -f compose.yml up -d
+# A three-member cluster on one machine: docker compose -f compose.yml up -d
 # Clients reach it at 127.0.0.1:12379, 127.0.0.1:22379 and 127.0.0.1:32379.
 name: etcd
 

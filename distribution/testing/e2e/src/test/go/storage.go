@@ -1,6 +1,6 @@
-// Command storage does what a kube-apiserver does with its store, by the same packages: it writes objects, lists them
-// from the cache that a watch keeps, and follows them. Each list must be as new as what was written last, somewhere else,
-// which the cache learns by asking the store for progress. It prints what it saw, the same for every store that works.
+// Command storage exercises a store through the storage packages of kube-apiserver: it writes objects, lists them from
+// the watch cache, and watches them. Each list must reflect the latest write under another prefix, which the cache
+// learns through a watch progress request. The output is identical for every conforming store.
 //
 //	storage http://127.0.0.1:2379 /registry
 package main
@@ -52,7 +52,7 @@ func check(err error) {
 	}
 }
 
-// open gives a store of pods behind a cache as an API server has it, and one of others without.
+// open returns a pod store behind a watch cache, as in an API server, and an uncached store for other objects.
 func open(ctx context.Context, endpoint, root string) (storage.Interface, storage.Interface) {
 	metav1.AddToGroupVersion(scheme, metav1.SchemeGroupVersion)
 	utilruntime.Must(example.AddToScheme(scheme))
@@ -91,7 +91,7 @@ func create(ctx context.Context, store storage.Interface, prefix, name string) *
 	return created
 }
 
-// consistentReads says how many lists the cache has answered that had to be fresh, by how that went.
+// consistentReads returns the number of consistent lists that the cache has served, by outcome.
 func consistentReads() string {
 	families, err := legacyregistry.DefaultGatherer.Gather()
 	check(err)
@@ -125,7 +125,7 @@ func main() {
 	events, err := cached.Watch(ctx, prefix, since)
 	check(err)
 
-	// No event tells the cache of the second write, and it may not answer before it has come so far.
+	// The cache receives no event for the second write, but must not respond before it has reached that revision.
 	for i := 0; i < rounds; i++ {
 		name := fmt.Sprintf("pod-%02d", i)
 		create(ctx, cached, prefix, name)

@@ -1,5 +1,5 @@
-// One script of the npm package etcd3 against the member named on the command line. What it sees is printed, a line
-// for each observation; two servers that behave the same print the same. ids, terms and times are left out.
+// Runs a script with the npm package etcd3 against the member given on the command line, and prints one line per
+// observation. Compatible servers produce identical output. IDs, terms and times are omitted.
 'use strict';
 
 const { Etcd3 } = require('etcd3');

@@ -4,4 +4,4 @@ set -euo pipefail
 
 if command -v cc >/dev/null && [ -e /usr/include/dlfcn.h ]; then exit; fi
 if [ "$(id -u)" = 0 ] && apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y gcc libc6-dev; then exit; fi
-echo "c-compiler: no cc; install the packages gcc and libc6-dev" >&2
+echo "c-compiler: cc not found; install the packages gcc and libc6-dev" >&2

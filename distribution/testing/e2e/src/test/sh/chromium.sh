@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Installs Debian's Chromium with its driver, in which the tests of the console run. That takes root. Elsewhere
-# name a browser and a driver of your own by CHROMIUM and CHROMEDRIVER.
+# Installs Debian's Chromium and ChromeDriver for the console tests. Requires root. Alternatively, set CHROMIUM and
+# CHROMEDRIVER to an existing browser and driver.
 set -euo pipefail
 
 if [ -x "${CHROMIUM:-/usr/bin/chromium}" ] && [ -x "${CHROMEDRIVER:-/usr/bin/chromedriver}" ]; then exit; fi
 if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
-    echo "chromium: cannot install it; install chromium and chromium-driver, or set CHROMIUM and CHROMEDRIVER" >&2
+    echo "chromium: automatic installation requires root and apt-get; install chromium and chromium-driver, or set CHROMIUM and CHROMEDRIVER" >&2
     exit
 fi
 apt-get -qq update

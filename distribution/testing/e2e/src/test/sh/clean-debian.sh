@@ -1,11 +1,11 @@
 #!/bin/sh
-# Boots a clean Debian with systemd, in a root and a network of its own, and takes the .deb and then the .rpm through
-# their lives: install, start, upgrade, remove. It needs root, debootstrap and systemd-nspawn (systemd-container).
+# Boots a clean Debian with systemd in an isolated container, and tests the lifecycle of the .deb and then the .rpm:
+# install, start, upgrade, remove. Requires root, debootstrap and systemd-nspawn (systemd-container).
 #
 #   clean-debian.sh OLD NEW [ROOT]
 #
-# OLD and NEW are folders with the packages of two versions of one distribution. ROOT is a Debian that the debootstrap
-# line below has made; it is copied, which saves minutes.
+# OLD and NEW are directories with the packages of two versions of one distribution. ROOT is an existing Debian root
+# created by the debootstrap command below; copying it saves several minutes.
 set -eu
 old=$(realpath "$1") new=$(realpath "$2")
 work=$(mktemp -d)
@@ -17,17 +17,17 @@ else
   debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,rpm bookworm "$root"
 fi
 
-cat >"$root/story" <<'STORY'
+cat >"$root/scenario" <<'SCENARIO'
 set -eux
 trap 'journalctl -u etcd -n 20 --no-pager' EXIT
 name=$(dpkg-deb --field /old/*.deb Package)
 pid() { systemctl show --property=MainPID --value etcd; }
 
-life() { # install, upgrade, verify, remove
+test_lifecycle() { # install, upgrade, verify, remove
   $1
   [ "$(systemctl is-active etcd)" = inactive ]
   [ "$(stat -c '%U %a' /var/lib/etcd)" = "etcd 700" ]
-  # With AOTMode=on a JVM ends when its cache does not fit.
+  # With AOTMode=on, the JVM exits if its AOT cache is unusable.
   printf 'ETCD_NAME=mine\nQUORATE_JAVA_OPTS=-XX:AOTMode=on\n' >>/etc/etcd/etcd.conf
   systemctl enable --now etcd
   etcdctl put greeting hello
@@ -38,7 +38,7 @@ life() { # install, upgrade, verify, remove
   systemd-analyze security etcd | tail -n 1
 
   $2
-  systemctl start etcd # waits for the restart that the package has asked for
+  systemctl start etcd # waits for the restart that the package triggered
   [ "$(pid)" != "$first" ]
   [ "$(systemctl show --property=NRestarts --value etcd)" = 0 ]
   etcdctl member list | grep mine
@@ -54,26 +54,26 @@ life() { # install, upgrade, verify, remove
   userdel etcd
 }
 
-life "apt-get install -y /old/*.deb" "apt-get install -y /new/*.deb" "dpkg --verify $name" "apt-get purge -y $name"
-# Debian's rpm knows nothing of what dpkg has installed.
+test_lifecycle "apt-get install -y /old/*.deb" "apt-get install -y /new/*.deb" "dpkg --verify $name" "apt-get purge -y $name"
+# Debian's rpm does not see the packages that dpkg installed.
 rpm="rpm --nodeps --dbpath /var/lib/rpm"
-life "$rpm -i /old/*.rpm" "$rpm -U /new/*.rpm" "$rpm -V $name" "$rpm -e $name"
+test_lifecycle "$rpm -i /old/*.rpm" "$rpm -U /new/*.rpm" "$rpm -V $name" "$rpm -e $name"
 touch /passed
-STORY
-cat >"$root/etc/systemd/system/story.service" <<'UNIT'
+SCENARIO
+cat >"$root/etc/systemd/system/scenario.service" <<'UNIT'
 [Unit]
 Wants=dbus.service
 SuccessAction=poweroff
 FailureAction=poweroff
 [Service]
 Type=oneshot
-ExecStart=/bin/sh /story
+ExecStart=/bin/sh /scenario
 TimeoutStartSec=15min
-StandardOutput=file:/story.log
+StandardOutput=file:/scenario.log
 UNIT
 
 systemd-nspawn --quiet --directory="$root" --register=no --keep-unit --private-network --link-journal=no \
-  --bind-ro="$old:/old" --bind-ro="$new:/new" --boot systemd.unit=story.service </dev/null >"$work/boot.log" 2>&1 || true
-cat "$root/story.log" || cat "$work/boot.log"
+  --bind-ro="$old:/old" --bind-ro="$new:/new" --boot systemd.unit=scenario.service </dev/null >"$work/boot.log" 2>&1 || true
+cat "$root/scenario.log" || cat "$work/boot.log"
 [ -e "$root/passed" ]
 echo "clean-debian: passed"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Builds the program with which KubernetesStorageIT asks a store what a kube-apiserver asks of it, by the same packages,
-# and prints where it is, by the environment variable that the test reads:
+# Builds the program that KubernetesStorageIT runs, which exercises a store through the storage packages of
+# kube-apiserver. Prints its path as the environment variable that the test reads:
 #
 #   eval "$(distribution/testing/e2e/src/test/sh/kubernetes-storage.sh)"; export KUBERNETES_STORAGE
 #
-# Go compiles a thousand packages for it, for some ten minutes of processor time and once only: it goes into
-# ~/.cache/quorate. What cannot be had is said on standard error and left out.
+# The build compiles about a thousand packages and takes about ten minutes of CPU time. It runs once, into
+# ~/.cache/quorate. A failure is reported on standard error, and nothing is printed.
 set -euo pipefail
 
 version=0.37.4
@@ -15,7 +15,7 @@ program=$HOME/.cache/quorate/kubernetes-$version/storage
 build() {
     if [ "$program" -nt "$source" ]; then return; fi
     if ! command -v go >/dev/null; then
-        echo "kubernetes-storage: no Go to build it with" >&2
+        echo "kubernetes-storage: Go is not installed" >&2
         return
     fi
     local module
@@ -28,7 +28,7 @@ build() {
         go get "k8s.io/apiserver@v$version"
         go mod tidy
         go build -o "$program" .
-    ) >&2 || echo "kubernetes-storage: Go could not build it" >&2
+    ) >&2 || echo "kubernetes-storage: the build failed" >&2
     rm -rf "$module"
 }
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Runs KubeApiServerIT: a real kube-apiserver on three members with TLS, ours and then etcd's, under load while leaders are killed.
+# Runs KubeApiServerIT: a real kube-apiserver on a three-member TLS cluster, first of Quorate and then of etcd, under
+# load while leaders are killed.
 #
 #   kubernetes.sh                    builds the API server from the Go module proxy, once: half an hour on two cores
-#   kubernetes.sh FILE [-Dname=…]    takes this kube-apiserver; -Dkube.writes=N, -Dkube.kills=N and -Dkube.seed=N shape the load
+#   kubernetes.sh FILE [-Dname=…]    uses this kube-apiserver; -Dkube.writes=N, -Dkube.kills=N and -Dkube.seed=N configure the load
 #   kubernetes.sh --dry-run          fetches the modules and plans the build, but compiles and runs nothing
 set -euo pipefail
 
@@ -10,15 +11,16 @@ version=1.37.2
 here=$(cd "$(dirname "$0")" && pwd)
 program=$HOME/.cache/quorate/kubernetes-$version/kube-apiserver
 
-# Kubernetes points at its staging modules by paths that its own module does not hold. Each is released by itself, as v0.MINOR.PATCH.
+# Kubernetes refers to its staging modules by paths that are not part of its module. Each is released separately as
+# v0.MINOR.PATCH.
 build() (
-    command -v go >/dev/null || { echo "kubernetes.sh: install Go, or name a kube-apiserver" >&2; exit 1; }
+    command -v go >/dev/null || { echo "kubernetes.sh: install Go, or pass the path of a kube-apiserver" >&2; exit 1; }
     module=$(mktemp -d)
     trap 'rm -rf "$module"' EXIT
     cd "$module"
     go mod init apiserver
-    theirs=$(go list -m -f '{{.GoMod}}' "k8s.io/kubernetes@v$version")
-    for staged in $(awk '$3 ~ /^\.\/staging\// { print $1 }' "$theirs"); do
+    kubernetes_go_mod=$(go list -m -f '{{.GoMod}}' "k8s.io/kubernetes@v$version")
+    for staged in $(awk '$3 ~ /^\.\/staging\// { print $1 }' "$kubernetes_go_mod"); do
         go mod edit -replace "$staged=$staged@v0.${version#1.}"
     done
     go mod edit -require "k8s.io/kubernetes@v$version"
@@ -31,7 +33,7 @@ case ${1-} in
 '' | -D*) [ -x "$program" ] || build ;;
 *) program=$(realpath "$1"); shift ;;
 esac
-[ -x "$program" ] || { echo "kubernetes.sh: $program is no program; name a kube-apiserver, or none to have it built" >&2; exit 1; }
+[ -x "$program" ] || { echo "kubernetes.sh: $program is not executable; pass the path of a kube-apiserver, or omit it to build one" >&2; exit 1; }
 
 "$here/real-etcd.sh"
 cd "$here/../../../../../.."

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs what makes the .rpm, and what reads and runs the image without a container engine. It needs root and apt-get.
+# Installs the tools that build the .rpm and that inspect and run the image without a container engine. Requires root
+# and apt-get.
 set -eu
 missing=
 for pair in rpmbuild:rpm skopeo:skopeo umoci:umoci ip:iproute2; do

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Finds or fetches Prometheus' own promtool, which judges our pages of metrics, and prints where it
-# is, by the environment variable that the tests read:
+# Finds or downloads Prometheus's promtool, which validates the output of /metrics, and prints its path as the
+# environment variable that the tests read:
 #
 #   eval "$(distribution/testing/e2e/src/test/sh/promtool.sh)"; export PROMTOOL
 #
-# It is unpacked from Debian's package "prometheus" into ~/.cache/quorate; nothing is installed and
-# no service is started. What cannot be had is said on standard error and left out.
+# It is extracted from Debian's package "prometheus" into ~/.cache/quorate; nothing is installed and no service is
+# started. A failure is reported on standard error, and nothing is printed.
 set -euo pipefail
 
 cache=$HOME/.cache/quorate/prometheus
@@ -13,20 +13,20 @@ cache=$HOME/.cache/quorate/prometheus
 fetch() {
     if [ -x "$cache/promtool" ]; then return; fi
     if ! command -v apt-get >/dev/null || ! command -v dpkg-deb >/dev/null; then
-        echo "promtool: no apt-get to fetch it with; name your own by PROMTOOL" >&2
+        echo "promtool: apt-get not found; set PROMTOOL to an existing binary" >&2
         return
     fi
     local package
     package=$(mktemp -d)
     (
         cd "$package"
-        # As root, or where the lists are fresh, this is all it takes.
+        # Only root can refresh the package lists; other users need current ones.
         if [ "$(id -u)" = 0 ]; then apt-get update -q; fi
         apt-get download -q prometheus
         dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x ./usr/bin/promtool
         mkdir -p "$cache"
         mv usr/bin/promtool "$cache/promtool"
-    ) >&2 || echo "promtool: Debian's package prometheus could not be had" >&2
+    ) >&2 || echo "promtool: cannot download Debian's package prometheus" >&2
     rm -rf "$package"
 }
 

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Finds or builds the real etcd programs that the tests compare with, and prints where they are,
-# one NAME=FILE a line, by the environment variables that the tests read:
+# Finds or builds the etcd binaries for the compatibility tests, and prints their paths as the environment variables
+# that the tests read, one NAME=FILE per line:
 #
 #   eval "$(distribution/testing/e2e/src/test/sh/real-etcd.sh)"; export ETCD37 ETCDCTL37 ...
 #
-# 3.4: Debian's packages, installed by apt-get when run as root. 3.7: built with Go, when there is
-# one, into ~/.cache/quorate. What cannot be had is said on standard error and left out.
+# 3.4 comes from Debian's packages, which are installed when run as root. 3.7 is built with Go into ~/.cache/quorate. A
+# binary that is unavailable is reported on standard error and omitted.
 #
-# With a release as its argument, such as 3.5.37, it builds that server alone and prints its file.
+# With a release as its argument, such as 3.5.37, the script builds only that server and prints its path.
 set -euo pipefail
 
 version=${1:-3.7.3}
@@ -16,7 +16,7 @@ cache=$HOME/.cache/quorate/etcd-$version
 install_34() {
     if [ -x /usr/bin/etcd ] && [ -x /usr/bin/etcdctl ]; then return; fi
     if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
-        echo "real-etcd: no etcd 3.4; install the packages etcd-server and etcd-client" >&2
+        echo "real-etcd: etcd 3.4 not found; install the packages etcd-server and etcd-client" >&2
         return
     fi
     apt-get update -q >&2
@@ -26,11 +26,11 @@ install_34() {
 build_37() {
     if [ -x "$cache/etcd" ] && [ -x "$cache/etcdctl" ] && [ -x "$cache/etcdutl" ]; then return; fi
     if ! command -v go >/dev/null; then
-        echo "real-etcd: no Go to build etcd $version with; name your own by ETCD37, ETCDCTL37" >&2
+        echo "real-etcd: Go is required to build etcd $version; install it, or set ETCD37 and ETCDCTL37" >&2
         return
     fi
-    # `go install PACKAGE@VERSION` refuses modules with replace directives, a module that requires
-    # them does not.
+    # `go install PACKAGE@VERSION` rejects modules with replace directives, so build from a temporary module that
+    # requires them.
     local module
     module=$(mktemp -d)
     mkdir -p "$cache"

@@ -1,4 +1,4 @@
-# Nothing is stripped or packed anew: the start-up caches hold for these very files.
+# Disables stripping and repacking, because the AOT caches are valid only for these exact files.
 %global __os_install_post %{nil}
 %global __arch_install_post %{nil}
 %global debug_package %{nil}
@@ -13,20 +13,21 @@ Release: 1
 Summary: @title@, a distributed key-value store with etcd's APIs
 License: @license@
 Packager: @support@
-# The libraries of the runtime are for this package alone, and those for screens are never loaded.
+# The runtime's libraries are private to this package, and its GUI libraries are never loaded.
 AutoReqProv: no
 Requires: coreutils, findutils, sed, libc.so.6()(64bit), libstdc++.so.6()(64bit), libz.so.1()(64bit)
 Requires: /usr/sbin/useradd
 Conflicts: etcd
 
 %description
-The server and its tools, with a Java runtime of their own.
+The server and its tools, with a bundled Java runtime.
 
 %install
 mkdir -p "%{buildroot}"
 cp --archive --link "%{payload}/." "%{buildroot}"
 
-# Not in post: during an upgrade the jars of the old version are still there then, and no JVM starts with both.
+# Runs in posttrans rather than post: during an upgrade the old jars still exist in post, and the JVM cannot start with
+# both.
 %posttrans
 @installed.sh@
 

@@ -1,2 +1,2 @@
-# The data and its owner stay.
+# The data directory and the etcd user are kept.
 [ ! -d /run/systemd/system ] || systemctl daemon-reload

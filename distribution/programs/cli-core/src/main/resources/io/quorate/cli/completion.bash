@@ -1,9 +1,9 @@
-# Completion of @TOOL@ for bash: asks the tool what may come next.
+# bash completion for @TOOL@, which it queries for candidates.
 
 __@TOOL@_complete() {
     local words=("${COMP_WORDS[@]:1:COMP_CWORD}") line directive=0
     local current=${COMP_WORDS[COMP_CWORD]}
-    # Bash may split a word at "=" and ":"; put such words together again.
+    # Bash may split a word at "=" and ":", so rejoin such words.
     local joined=() word
     for word in "${words[@]}"; do
         if [[ ${#joined[@]} -gt 0 && ( $word == [=:]* || ${joined[-1]} == *[=:] ) ]]; then

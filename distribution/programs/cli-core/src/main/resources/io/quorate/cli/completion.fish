@@ -1,4 +1,4 @@
-# Completion of @TOOL@ for fish: asks the tool what may come next.
+# fish completion for @TOOL@, which it queries for candidates.
 
 function __@TOOL@_candidates
     set -l words (commandline -opc)

@@ -1,5 +1,5 @@
 #compdef @TOOL@
-# Completion of @TOOL@ for zsh: asks the tool what may come next.
+# zsh completion for @TOOL@, which it queries for candidates.
 
 _@TOOL@() {
     local line directive=0 name description

@@ -1,4 +1,4 @@
-/* What the disk and the kernel allow: pwrite and fdatasync into a file of written zeros, one after the other.
+/* Measures the lower bound set by the disk and the kernel: sequential pwrite and fdatasync on a zero-filled file.
    usage: fdatasync_floor FILE BYTES COUNT      prints the time of each pair in nanoseconds */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -29,7 +29,7 @@ int main(int argc, char **argv) {
     char *chunk = calloc(1, CHUNK), *data = malloc(bytes);
     int file = open(argv[1], O_RDWR | O_CREAT, 0600);
     must(file >= 0, argv[1]);
-    /* Once: the next round finds the file as it should be. */
+    /* Only once: later rounds reuse the prepared file. */
     if (lseek(file, 0, SEEK_END) != FILE_BYTES) {
         for (long at = 0; at < FILE_BYTES; at += CHUNK) must(pwrite(file, chunk, CHUNK, at) == CHUNK, "zeros");
         must(fsync(file) == 0, "fsync");
