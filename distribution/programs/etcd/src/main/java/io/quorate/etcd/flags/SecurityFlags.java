@@ -89,7 +89,7 @@ final class SecurityFlags {
                             "",
                             Support.SUPPORTED,
                             "Path of the CA certificates used to verify clients.",
-                            "Read once, at start-up."),
+                            "Reloaded for every connection."),
                     ServerFlag.of(
                             "auto-tls",
                             Section.SECURITY,
@@ -154,7 +154,7 @@ final class SecurityFlags {
                             "",
                             Support.SUPPORTED,
                             "Path of the CA certificates used to verify peers.",
-                            "Read once, at start-up."),
+                            "Reloaded for every connection."),
                     ServerFlag.of(
                             "peer-cert-allowed-cn",
                             Section.SECURITY,
