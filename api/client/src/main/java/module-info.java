@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Java client for the etcd v3 API. */
+@NullMarked
 module io.quorate.api.client {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.proto;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Discovery plugin that resolves the initial cluster from DNS SRV records. */
+@NullMarked
 module io.quorate.discovery.dns {
     requires static transitive org.jspecify;
     requires io.quorate.api.dns;

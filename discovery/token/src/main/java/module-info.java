@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Discovery plugins for etcd's v3 (token) and v2 (URL) discovery protocols. */
+@NullMarked
 module io.quorate.discovery.token {
     requires static transitive org.jspecify;
     requires io.quorate.api.client;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The technology compatibility kit (TCK) for discovery plugins. */
+@NullMarked
 module io.quorate.spi.discovery.tck {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.discovery;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The HTTP server API, and an I/O-free implementation of HTTP/2, HPACK and gRPC. */
+@NullMarked
 module io.quorate.api.http {
     requires static transitive org.jspecify;
     requires transitive io.grpc;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Serves gRPC and plain HTTP, with optional TLS, on one address. */
+@NullMarked
 module io.quorate.api.http.server {
     requires static transitive org.jspecify;
     requires transitive io.helidon.webserver;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Runs Jakarta REST resources on the server's HTTP connections. */
+@NullMarked
 module io.quorate.api.jersey {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** TLS from PEM files for servers and clients, with Go's certificate validation rules. */
+@NullMarked
 module io.quorate.api.tls {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;

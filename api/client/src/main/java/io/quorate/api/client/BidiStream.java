@@ -13,19 +13,19 @@ import java.util.Optional;
  * A bidirectional streaming RPC. One thread at a time may send, concurrently with one thread that
  * receives.
  */
-public final class BidiStream<Q, S> implements ResponseStream<S> {
+public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
     /** The number of messages requested from the server ahead of the reader. */
     private static final int PREFETCH_MESSAGES = 16;
 
-    private final ClientCall<Q, S> call;
+    private final ClientCall<ReqT, RespT> call;
 
     // Guarded by this.
-    private final ArrayDeque<S> received = new ArrayDeque<>();
+    private final ArrayDeque<RespT> received = new ArrayDeque<>();
     private @Nullable Status finalStatus;
     private Metadata trailers = new Metadata();
     private int consumed;
 
-    BidiStream(ClientCall<Q, S> call, Metadata metadata) {
+    BidiStream(ClientCall<ReqT, RespT> call, Metadata metadata) {
         this.call = call;
         call.start(new Listener(), metadata);
         call.request(PREFETCH_MESSAGES);
@@ -35,7 +35,7 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
      * Sends a request, blocking while flow control holds back earlier ones. Does nothing once the
      * stream has ended; {@link #next} reports the final status.
      */
-    public void send(Q request) {
+    public void send(ReqT request) {
         call.sendMessage(request);
     }
 
@@ -45,9 +45,9 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
     }
 
     @Override
-    public Optional<S> next() {
+    public Optional<RespT> next() {
         int toRequest = 0;
-        Optional<S> message = Optional.empty();
+        Optional<RespT> message = Optional.empty();
         synchronized (this) {
             while (received.isEmpty() && finalStatus == null) {
                 awaitMessageOrClose();
@@ -58,7 +58,7 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
                     toRequest = consumed;
                     consumed = 0;
                 }
-            } else if (!finalStatus.isOk()) {
+            } else if (finalStatus != null && !finalStatus.isOk()) {
                 throw finalStatus.asRuntimeException(trailers);
             }
         }
@@ -84,9 +84,9 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
     }
 
     /** Runs on the connection's reader thread, so it only queues events and never blocks. */
-    private final class Listener extends ClientCall.Listener<S> {
+    private final class Listener extends ClientCall.Listener<RespT> {
         @Override
-        public void onMessage(S message) {
+        public void onMessage(RespT message) {
             synchronized (BidiStream.this) {
                 received.add(message);
                 BidiStream.this.notifyAll();

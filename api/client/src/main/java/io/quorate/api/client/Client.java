@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -192,7 +194,8 @@ public final class Client implements AutoCloseable {
      *
      * @throws StatusRuntimeException if the RPC fails
      */
-    public <Q, S> S call(MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy) {
+    public <ReqT, RespT> RespT call(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
         return await(callAsync(method, request, retryPolicy));
     }
 
@@ -202,8 +205,8 @@ public final class Client implements AutoCloseable {
      * @return a future for the response. Cancelling it cancels the RPC. Dependent stages run on the
      *     connection's reader thread and must not block
      */
-    public <Q, S> CompletableFuture<S> callAsync(
-            MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy) {
+    public <ReqT, RespT> CompletableFuture<RespT> callAsync(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
         Deadline deadline =
                 config.callTimeout().isZero()
                         ? null
@@ -214,12 +217,15 @@ public final class Client implements AutoCloseable {
     /**
      * Makes a unary RPC without a deadline, for methods that wait for other clients, such as Lock.
      */
-    <Q, S> S callWithoutDeadline(MethodDescriptor<Q, S> method, Q request) {
+    <ReqT, RespT> RespT callWithoutDeadline(MethodDescriptor<ReqT, RespT> method, ReqT request) {
         return await(callAsync(method, request, RetryPolicy.NON_IDEMPOTENT, null));
     }
 
-    private <Q, S> CompletableFuture<S> callAsync(
-            MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy, Deadline deadline) {
+    private <ReqT, RespT> CompletableFuture<RespT> callAsync(
+            MethodDescriptor<ReqT, RespT> method,
+            ReqT request,
+            RetryPolicy retryPolicy,
+            @Nullable Deadline deadline) {
         return callAsync(method, request, retryPolicy, new Metadata(), deadline);
     }
 
@@ -231,13 +237,13 @@ public final class Client implements AutoCloseable {
      *     modified
      * @param deadline the deadline for all attempts together; null for none
      */
-    public <Q, S> CompletableFuture<S> callAsync(
-            MethodDescriptor<Q, S> method,
-            Q request,
+    public <ReqT, RespT> CompletableFuture<RespT> callAsync(
+            MethodDescriptor<ReqT, RespT> method,
+            ReqT request,
             RetryPolicy retryPolicy,
             Metadata metadata,
-            Deadline deadline) {
-        RetryingUnaryCall<Q, S> call =
+            @Nullable Deadline deadline) {
+        RetryingUnaryCall<ReqT, RespT> call =
                 new RetryingUnaryCall<>(this, method, request, retryPolicy, metadata, deadline);
         call.attempt();
         return call.result();
@@ -251,7 +257,7 @@ public final class Client implements AutoCloseable {
      * @param deadline the deadline for connecting; null for none
      * @throws StatusRuntimeException UNAVAILABLE if no endpoint can be reached
      */
-    public Channel channel(Deadline deadline) {
+    public Channel channel(@Nullable Deadline deadline) {
         return await(connectAsync(deadline));
     }
 
@@ -260,9 +266,9 @@ public final class Client implements AutoCloseable {
      *
      * @param timeout the timeout for the entire stream; zero for none
      */
-    public <Q, S> ResponseStream<S> stream(
-            MethodDescriptor<Q, S> method, Q request, Duration timeout) {
-        BidiStream<Q, S> stream = open(method, timeout);
+    public <ReqT, RespT> ResponseStream<RespT> stream(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, Duration timeout) {
+        BidiStream<ReqT, RespT> stream = open(method, timeout);
         stream.send(request);
         stream.halfClose();
         return stream;
@@ -273,7 +279,8 @@ public final class Client implements AutoCloseable {
      *
      * @param timeout the timeout for the entire stream; zero for none
      */
-    public <Q, S> BidiStream<Q, S> open(MethodDescriptor<Q, S> method, Duration timeout) {
+    public <ReqT, RespT> BidiStream<ReqT, RespT> open(
+            MethodDescriptor<ReqT, RespT> method, Duration timeout) {
         CallOptions options = CallOptions.DEFAULT.withExecutor(Runnable::run);
         if (!timeout.isZero()) {
             options = options.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -302,7 +309,8 @@ public final class Client implements AutoCloseable {
                     .withCause(e)
                     .asRuntimeException();
         } catch (ExecutionException e) {
-            throw Status.fromThrowable(e.getCause()).asRuntimeException(trailers(e.getCause()));
+            Throwable cause = requireNonNull(e.getCause());
+            throw Status.fromThrowable(cause).asRuntimeException(trailers(cause));
         }
     }
 
@@ -370,7 +378,7 @@ public final class Client implements AutoCloseable {
         return failures.isEmpty() ? null : failures.getLast();
     }
 
-    private static String causeMessage(Throwable failure) {
+    private static @Nullable String causeMessage(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null
                         ? failure.getCause()

@@ -7,7 +7,7 @@ import java.util.Optional;
  * {@link #close}. Messages are requested on demand, so a slow reader applies backpressure to the
  * server.
  */
-public interface ResponseStream<S> extends AutoCloseable {
+public interface ResponseStream<RespT> extends AutoCloseable {
     /**
      * Blocks until the next message arrives.
      *
@@ -15,7 +15,7 @@ public interface ResponseStream<S> extends AutoCloseable {
      * @throws io.grpc.StatusRuntimeException if the stream failed; CANCELLED after {@code close} or
      *     an interrupt
      */
-    Optional<S> next();
+    Optional<RespT> next();
 
     /** Cancels the RPC unless it has completed. Idempotent. */
     @Override

@@ -30,10 +30,10 @@ import java.util.concurrent.TimeUnit;
  * unavailable. Any request is retried if it has certainly not been processed, and once if the auth
  * token was rejected.
  */
-final class RetryingUnaryCall<Q, S> {
+final class RetryingUnaryCall<ReqT, RespT> {
     /** Receives the result of one attempt: a response, or a status other than OK. */
-    interface AttemptListener<S> {
-        void onComplete(Optional<S> response, Status status, Metadata trailers);
+    interface AttemptListener<RespT> {
+        void onComplete(Optional<RespT> response, Status status, Metadata trailers);
     }
 
     private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
@@ -45,12 +45,12 @@ final class RetryingUnaryCall<Q, S> {
     private static final Status CLOSED = Status.CANCELLED.withDescription("the client was closed");
 
     private final Client client;
-    private final MethodDescriptor<Q, S> method;
-    private final Q request;
+    private final MethodDescriptor<ReqT, RespT> method;
+    private final ReqT request;
     private final RetryPolicy retryPolicy;
     private final Metadata extraMetadata;
     private final @Nullable Deadline deadline;
-    private final CompletableFuture<S> result = new CompletableFuture<>();
+    private final CompletableFuture<RespT> result = new CompletableFuture<>();
     private int failures;
     private boolean tokenRenewed;
 
@@ -62,11 +62,11 @@ final class RetryingUnaryCall<Q, S> {
      */
     RetryingUnaryCall(
             Client client,
-            MethodDescriptor<Q, S> method,
-            Q request,
+            MethodDescriptor<ReqT, RespT> method,
+            ReqT request,
             RetryPolicy retryPolicy,
             Metadata extraMetadata,
-            Deadline deadline) {
+            @Nullable Deadline deadline) {
         this.client = client;
         this.method = method;
         this.request = request;
@@ -75,7 +75,7 @@ final class RetryingUnaryCall<Q, S> {
         this.deadline = deadline;
     }
 
-    CompletableFuture<S> result() {
+    CompletableFuture<RespT> result() {
         return result;
     }
 
@@ -121,7 +121,7 @@ final class RetryingUnaryCall<Q, S> {
         }
         CallOptions options =
                 CallOptions.DEFAULT.withExecutor(Runnable::run).withDeadline(deadline);
-        ClientCall<Q, S> call = connection.newCall(method, options);
+        ClientCall<ReqT, RespT> call = connection.newCall(method, options);
         metadata.merge(extraMetadata);
         start(
                 call,
@@ -207,14 +207,17 @@ final class RetryingUnaryCall<Q, S> {
     }
 
     /** Starts a single attempt of a unary RPC. */
-    static <Q, S> void start(
-            ClientCall<Q, S> call, Metadata metadata, Q request, AttemptListener<S> listener) {
+    static <ReqT, RespT> void start(
+            ClientCall<ReqT, RespT> call,
+            Metadata metadata,
+            ReqT request,
+            AttemptListener<RespT> listener) {
         call.start(
-                new ClientCall.Listener<S>() {
-                    private Optional<S> response = Optional.empty();
+                new ClientCall.Listener<RespT>() {
+                    private Optional<RespT> response = Optional.empty();
 
                     @Override
-                    public void onMessage(S message) {
+                    public void onMessage(RespT message) {
                         response = Optional.of(message);
                     }
 

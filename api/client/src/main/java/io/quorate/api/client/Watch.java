@@ -47,7 +47,9 @@ public final class Watch implements AutoCloseable {
     private boolean ended;
 
     // Guarded by this.
+    @SuppressWarnings("NullAway.Init") // Set by open(), which the constructor calls.
     private BidiStream<WatchRequest, WatchResponse> stream;
+
     private boolean closed;
 
     /** Opens the watch and blocks until the server has confirmed it. */

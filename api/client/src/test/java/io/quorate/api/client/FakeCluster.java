@@ -348,8 +348,10 @@ public final class FakeCluster implements AutoCloseable {
     /** Records the request metadata and enforces the auth token, if one is required. */
     private final class AuthInterceptor implements ServerInterceptor {
         @Override
-        public <Q, S> ServerCall.Listener<Q> interceptCall(
-                ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+        public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+                ServerCall<ReqT, RespT> call,
+                Metadata headers,
+                ServerCallHandler<ReqT, RespT> next) {
             synchronized (metadata) {
                 metadata.add(headers);
             }

@@ -21,11 +21,11 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /** A gRPC method together with the JSON codecs of its request and response. Immutable. */
-final class GatewayMethod<Q, A> {
+final class GatewayMethod<ReqT, RespT> {
     private static final byte[] EMPTY = {};
 
-    private final ServerMethodDefinition<Q, A> method;
-    private final Parser<? extends Q> parser;
+    private final ServerMethodDefinition<ReqT, RespT> method;
+    private final Parser<? extends ReqT> parser;
     private final GatewayJson requestCodec;
     private final GatewayJson responseCodec;
     private final int maxRequestBytes;
@@ -39,7 +39,7 @@ final class GatewayMethod<Q, A> {
      * @param maxRequestBytes the maximum size of a serialized request
      */
     GatewayMethod(
-            ServerMethodDefinition<Q, A> method,
+            ServerMethodDefinition<ReqT, RespT> method,
             MethodDescriptor<?, ?> generated,
             int maxRequestBytes) {
         this.method = method;
@@ -51,8 +51,8 @@ final class GatewayMethod<Q, A> {
 
     /** The cast is safe because a generated marshaller's prototype has the marshalled type. */
     @SuppressWarnings("unchecked")
-    private static <Q> Parser<? extends Q> parser(MethodDescriptor<Q, ?> method) {
-        return (Parser<? extends Q>) prototype(method.getRequestMarshaller()).getParserForType();
+    private static <ReqT> Parser<? extends ReqT> parser(MethodDescriptor<ReqT, ?> method) {
+        return (Parser<? extends ReqT>) prototype(method.getRequestMarshaller()).getParserForType();
     }
 
     private static GatewayJson json(MethodDescriptor.Marshaller<?> marshaller) {
@@ -63,7 +63,7 @@ final class GatewayMethod<Q, A> {
         return (Message) ((PrototypeMarshaller<?>) marshaller).getMessagePrototype();
     }
 
-    ServerMethodDefinition<Q, A> method() {
+    ServerMethodDefinition<ReqT, RespT> method() {
         return method;
     }
 
@@ -76,7 +76,7 @@ final class GatewayMethod<Q, A> {
     }
 
     /** Returns the default request, which an empty body represents. */
-    Q emptyRequest() {
+    ReqT emptyRequest() {
         return parse(EMPTY);
     }
 
@@ -86,7 +86,7 @@ final class GatewayMethod<Q, A> {
      * @throws JsonException if it is not a valid request
      * @throws StatusException RESOURCE_EXHAUSTED if it exceeds the size limit
      */
-    Q parseRequest(JsonValueScanner value) throws JsonException, StatusException {
+    ReqT parseRequest(JsonValueScanner value) throws JsonException, StatusException {
         byte[] serialized = requestCodec.parse(value);
         if (serialized.length > maxRequestBytes) {
             throw tooLarge(serialized.length, maxRequestBytes);
@@ -94,7 +94,7 @@ final class GatewayMethod<Q, A> {
         return parse(serialized);
     }
 
-    private Q parse(byte[] serialized) {
+    private ReqT parse(byte[] serialized) {
         try {
             return parser.parseFrom(serialized);
         } catch (InvalidProtocolBufferException e) {
@@ -111,16 +111,16 @@ final class GatewayMethod<Q, A> {
     }
 
     /** Encodes a response as JSON. */
-    byte[] json(A response) {
+    byte[] json(RespT response) {
         return json(response, EMPTY, EMPTY);
     }
 
     /** Encodes a response as JSON between a prefix and a suffix. */
-    byte[] json(A response, byte[] prefix, byte[] suffix) {
+    byte[] json(RespT response, byte[] prefix, byte[] suffix) {
         return responseCodec.write(serialize(response), prefix, suffix);
     }
 
-    private byte[] serialize(A response) {
+    private byte[] serialize(RespT response) {
         if (response instanceof MessageLite message) {
             return message.toByteArray();
         }

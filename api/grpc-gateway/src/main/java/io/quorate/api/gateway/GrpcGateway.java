@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
@@ -168,10 +169,10 @@ public final class GrpcGateway implements HttpHandler {
         if (!request.method().equals("POST")) {
             return reject(Status.UNIMPLEMENTED, "Method Not Allowed", responseWriter);
         }
+        String timeout = request.header("grpc-timeout");
         try {
-            return startCall(gatewayMethod, request, responseWriter, request.timeoutNanos());
+            return startCall(gatewayMethod, request, responseWriter, GrpcTimeout.parse(timeout));
         } catch (IllegalArgumentException e) {
-            String timeout = request.header("grpc-timeout");
             return reject(
                     Status.INVALID_ARGUMENT, "invalid grpc-timeout: " + timeout, responseWriter);
         }
@@ -183,8 +184,8 @@ public final class GrpcGateway implements HttpHandler {
                 () -> GatewayResponses.sendError(responseWriter, status.withDescription(reason)));
     }
 
-    private <Q, A> HttpRequestListener startCall(
-            GatewayMethod<Q, A> gatewayMethod,
+    private <ReqT, RespT> HttpRequestListener startCall(
+            GatewayMethod<ReqT, RespT> gatewayMethod,
             HttpRequest request,
             HttpResponseWriter responseWriter,
             OptionalLong timeout) {
@@ -193,7 +194,7 @@ public final class GrpcGateway implements HttpHandler {
                         ? Context.ROOT.withCancellation()
                         : Context.ROOT.withDeadline(
                                 Deadline.after(timeout.getAsLong(), TimeUnit.NANOSECONDS), timer);
-        MethodDescriptor<Q, A> method = gatewayMethod.method().getMethodDescriptor();
+        MethodDescriptor<ReqT, RespT> method = gatewayMethod.method().getMethodDescriptor();
         GatewayCall call;
         if (method.getType() == MethodDescriptor.MethodType.UNARY) {
             boolean blocking = BLOCKING_METHODS.contains(method.getFullMethodName());

@@ -3,4 +3,4 @@ package io.quorate.api.gateway;
 import io.grpc.ServerCall;
 
 /** A placeholder for the service's listener until the call has started. */
-final class NoopListener<Q> extends ServerCall.Listener<Q> {}
+final class NoopListener<ReqT> extends ServerCall.Listener<ReqT> {}

@@ -35,7 +35,7 @@ final class RequestBodyBuffer {
 
     void add(byte[] bytes, int offset, int count) {
         receivedBytes += count;
-        if (receivedBytes > maxJsonBytes(maxMessageBytes)) {
+        if (buffer == null || receivedBytes > maxJsonBytes(maxMessageBytes)) {
             buffer = null;
             return;
         }

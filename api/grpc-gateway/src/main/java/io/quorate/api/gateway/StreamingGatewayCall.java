@@ -29,7 +29,8 @@ import java.util.concurrent.Executor;
  *                                               -> cancel     disconnect or invalid request
  * </pre>
  */
-final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCall {
+final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
+        implements GatewayCall {
     /** The number of undelivered requests at which reading the body blocks. */
     private static final int MAX_QUEUED_REQUESTS = 64;
 
@@ -46,7 +47,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         IDLE
     }
 
-    private final GatewayMethod<Q, A> gatewayMethod;
+    private final GatewayMethod<ReqT, RespT> gatewayMethod;
     private final HttpRequest request;
     private final HttpResponseWriter responseWriter;
     private final Executor executor;
@@ -56,7 +57,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     private final JsonValueScanner scanner = new JsonValueScanner();
 
     // Confined to the callback thread.
-    private ServerCall.Listener<Q> listener = new NoopListener<>();
+    private ServerCall.Listener<ReqT> listener = new NoopListener<>();
 
     /** Serializes writes, because both the service and a cancelling thread may write. */
     private final Object sendLock = new Object();
@@ -65,7 +66,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     private boolean headSent;
 
     // Guarded by this.
-    private final ArrayDeque<Q> requests = new ArrayDeque<>(2);
+    private final ArrayDeque<ReqT> requests = new ArrayDeque<>(2);
     private int requestCount;
     private int demand;
     private boolean running;
@@ -81,7 +82,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     private boolean terminated;
 
     StreamingGatewayCall(
-            GatewayMethod<Q, A> gatewayMethod,
+            GatewayMethod<ReqT, RespT> gatewayMethod,
             HttpRequest request,
             HttpResponseWriter responseWriter,
             Context.CancellableContext context,
@@ -94,7 +95,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     }
 
     /** Starts the call on the service without waiting for the first request. */
-    StreamingGatewayCall<Q, A> start() {
+    StreamingGatewayCall<ReqT, RespT> start() {
         scheduleCallbacks();
         return this;
     }
@@ -144,7 +145,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
                 offer(gatewayMethod.parseRequest(scanner));
             }
         } catch (JsonException e) {
-            reject(Status.INVALID_ARGUMENT, e.getMessage());
+            reject(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         } catch (StatusException e) {
             reject(e.getStatus(), e.getStatus().getDescription());
         }
@@ -166,7 +167,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
      * Queues a request for the service. Blocks while the queue is full, which applies backpressure
      * to the client.
      */
-    private void offer(Q message) {
+    private void offer(ReqT message) {
         synchronized (this) {
             while (requests.size() >= MAX_QUEUED_REQUESTS && !closed && !cancelled) {
                 try {
@@ -299,7 +300,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
         }
     }
 
-    private synchronized Q takeRequest() {
+    private synchronized ReqT takeRequest() {
         notifyAll();
         return requests.poll();
     }
@@ -333,7 +334,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     }
 
     @Override
-    public void sendMessage(A message) {
+    public void sendMessage(RespT message) {
         if (isTerminated()) {
             return;
         }
@@ -396,7 +397,7 @@ final class StreamingGatewayCall<Q, A> extends ServerCall<Q, A> implements Gatew
     }
 
     @Override
-    public MethodDescriptor<Q, A> getMethodDescriptor() {
+    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
         return gatewayMethod.method().getMethodDescriptor();
     }
 }

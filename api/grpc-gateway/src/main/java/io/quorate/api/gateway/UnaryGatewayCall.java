@@ -1,5 +1,7 @@
 package io.quorate.api.gateway;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -20,8 +22,8 @@ import java.util.concurrent.Executor;
  * A unary call. The service normally runs on the thread that delivers the end of the request, which
  * also sends the response, so there is no thread handoff.
  */
-final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCall {
-    private final GatewayMethod<Q, A> gatewayMethod;
+final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implements GatewayCall {
+    private final GatewayMethod<ReqT, RespT> gatewayMethod;
     private final HttpRequest request;
     private final HttpResponseWriter responseWriter;
     private final Executor executor;
@@ -29,7 +31,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
     private final RequestBodyBuffer body;
 
     // Guarded by this. The response and the status are null until the service provides them.
-    private @Nullable A response;
+    private @Nullable RespT response;
     private @Nullable Status status;
     private boolean ended;
     private boolean cancelled;
@@ -41,7 +43,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
      *     thread, so that the reader thread can detect a client disconnect
      */
     UnaryGatewayCall(
-            GatewayMethod<Q, A> gatewayMethod,
+            GatewayMethod<ReqT, RespT> gatewayMethod,
             HttpRequest request,
             HttpResponseWriter responseWriter,
             Context.CancellableContext context,
@@ -63,7 +65,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
 
     @Override
     public void onRequestEnd() {
-        Q message;
+        ReqT message;
         try {
             JsonValueScanner scanner = body.values();
             message =
@@ -108,8 +110,8 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
 
     // ---- Service invocation and io.grpc.ServerCall
 
-    private void invoke(Q message) {
-        ServerCall.Listener<Q> listener = new NoopListener<>();
+    private void invoke(ReqT message) {
+        ServerCall.Listener<ReqT> listener = new NoopListener<>();
         try {
             listener =
                     gatewayMethod
@@ -151,6 +153,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
     }
 
     private void sendResponse() {
+        Status status = requireNonNull(this.status);
         if (!status.isOk()) {
             GatewayResponses.sendError(responseWriter, status);
         } else if (response == null) {
@@ -173,7 +176,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
     }
 
     @Override
-    public synchronized void sendMessage(A message) {
+    public synchronized void sendMessage(RespT message) {
         response = message;
     }
 
@@ -197,7 +200,7 @@ final class UnaryGatewayCall<Q, A> extends ServerCall<Q, A> implements GatewayCa
     }
 
     @Override
-    public MethodDescriptor<Q, A> getMethodDescriptor() {
+    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
         return gatewayMethod.method().getMethodDescriptor();
     }
 }

@@ -70,7 +70,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         } catch (WebSocketFrameReader.InvalidFrameException e) {
             failed = true;
             call.onCancel();
-            close(PROTOCOL_ERROR, e.getMessage());
+            close(PROTOCOL_ERROR, String.valueOf(e.getMessage()));
         }
     }
 

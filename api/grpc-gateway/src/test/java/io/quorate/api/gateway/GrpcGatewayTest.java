@@ -202,8 +202,10 @@ final class GrpcGatewayTest {
         var interceptor =
                 new ServerInterceptor() {
                     @Override
-                    public <Q, A> ServerCall.Listener<Q> interceptCall(
-                            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+                            ServerCall<ReqT, RespT> call,
+                            Metadata headers,
+                            ServerCallHandler<ReqT, RespT> next) {
                         String token = headers.get(key("token"));
                         if (token == null) {
                             token = headers.get(key("authorization"));

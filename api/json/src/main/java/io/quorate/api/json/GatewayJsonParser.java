@@ -2,6 +2,8 @@ package io.quorate.api.json;
 
 import com.google.protobuf.UnsafeByteOperations;
 
+import org.jspecify.annotations.Nullable;
+
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -89,7 +91,8 @@ final class GatewayJsonParser {
     }
 
     /** Parses a field name and returns the field, or null if it is unknown. */
-    private MessageSchema.Field parseFieldName(MessageSchema schema) throws JsonException {
+    private MessageSchema.@Nullable Field parseFieldName(MessageSchema schema)
+            throws JsonException {
         int end = position + 1;
         while (input[end] != '"' && input[end] != '\\' && input[end] > 0) {
             end++;

@@ -5,6 +5,8 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 
+import org.jspecify.annotations.Nullable;
+
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -46,12 +48,12 @@ final class MessageSchema {
     }
 
     /** Returns the field with the given number, or null. */
-    Field field(int number) {
+    @Nullable Field field(int number) {
         return number < byNumber.length ? byNumber[number] : null;
     }
 
     /** Returns the field with the given {@code .proto} or camelCase name, or null. */
-    Field field(byte[] input, int from, int to) {
+    @Nullable Field field(byte[] input, int from, int to) {
         for (Field field : fields) {
             if (nameEquals(field.protoName, input, from, to)
                     || nameEquals(field.jsonName, input, from, to)) {
@@ -157,7 +159,7 @@ final class MessageSchema {
         private final Map<String, Integer> enumNumbers = new HashMap<>();
 
         /** Initialized lazily, because message types can be recursive. */
-        private MessageSchema message;
+        private @Nullable MessageSchema message;
 
         private Field(FieldDescriptor descriptor) {
             this.descriptor = descriptor;

@@ -62,7 +62,7 @@ final class DnsRetryLoop {
                 return lookup.run();
             } catch (DnsException e) {
                 if (!e.isTemporary() || clock.nanoTime() - deadline >= 0) {
-                    throw new DiscoveryException(e.getMessage(), e);
+                    throw new DiscoveryException(String.valueOf(e.getMessage()), e);
                 }
                 LOG.log(
                         WARNING,

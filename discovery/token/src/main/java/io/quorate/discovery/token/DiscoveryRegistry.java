@@ -1,5 +1,7 @@
 package io.quorate.discovery.token;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 
@@ -29,7 +31,7 @@ interface DiscoveryRegistry extends AutoCloseable {
     final class UnavailableException extends Exception {
         private static final long serialVersionUID = 1;
 
-        UnavailableException(String message, Throwable cause) {
+        UnavailableException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }

@@ -160,7 +160,7 @@ final class DiscoverySession {
                         "retry connecting to discovery service",
                         LogFields.of(
                                 "reason",
-                                e.getMessage(),
+                                String.valueOf(e.getMessage()),
                                 "backoff",
                                 GoFormat.formatDuration(backoff)));
                 sleeper.sleep(backoff);

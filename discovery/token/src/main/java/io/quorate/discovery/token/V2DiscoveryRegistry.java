@@ -7,6 +7,8 @@ import io.quorate.api.http.client.HttpUrl;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.Response;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -61,7 +63,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
      */
     record KeysResponse(int errorCode, Map<?, ?> node, long index) {
         KeysResponse {
-            if (node == null) throw new IllegalArgumentException("the response has no node");
+
             if (node.get("nodes") instanceof List<?> all
                     && !all.stream().allMatch(Map.class::isInstance)) {
                 throw new IllegalArgumentException("a node is not a JSON object");
@@ -194,7 +196,12 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
             long index =
                     indexHeader.map(Long::parseLong).orElseGet(() -> number(fields.get("index")));
             int error = (int) number(fields.get("errorCode"));
-            if (error == 0) return new KeysResponse(error, (Map<?, ?>) fields.get("node"), index);
+            if (error == 0) {
+                if (!(fields.get("node") instanceof Map<?, ?> node)) {
+                    throw new IllegalArgumentException("the response has no node");
+                }
+                return new KeysResponse(error, node, index);
+            }
             if (error == KEY_NOT_FOUND || error == NODE_EXISTS) {
                 return new KeysResponse(error, Map.of(), index);
             }
@@ -231,7 +238,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
                 number(fields.get("createdIndex")));
     }
 
-    private static long number(Object value) {
+    private static long number(@Nullable Object value) {
         return value instanceof Double number ? number.longValue() : 0;
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.spi.discovery;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Thrown if the initial cluster membership cannot be resolved. The message must tell the operator
  * what to do next.
@@ -11,7 +13,7 @@ public final class DiscoveryException extends RuntimeException {
         super(message);
     }
 
-    public DiscoveryException(String message, Throwable cause) {
+    public DiscoveryException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.api.client.connection;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.quorate.api.common.HostLookup;
@@ -118,12 +120,12 @@ final class SocketConnection implements ByteSink {
         } catch (TimeoutException e) {
             failure = new IOException("no HTTP/2 SETTINGS within " + timeout.toMillis() + " ms");
         } catch (ExecutionException e) {
-            failure = (IOException) e.getCause();
+            failure = (IOException) requireNonNull(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             failure = new IOException("interrupted");
         }
-        connection.disconnected(failure.getMessage());
+        connection.disconnected(String.valueOf(failure.getMessage()));
         throw failure;
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.api.common;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 import java.util.Map;
 
@@ -27,7 +29,7 @@ public final class CallerEnvironment {
         for (String key : List.copyOf(environment.keySet())) {
             if (!key.startsWith(PREFIX)) continue;
             String name = key.substring(PREFIX.length());
-            String saved = environment.remove(key);
+            String saved = requireNonNull(environment.remove(key));
             if (saved.isEmpty()) environment.remove(name);
             else environment.put(name, saved.substring(1));
         }

@@ -1,5 +1,7 @@
 package io.quorate.api.common;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -36,7 +38,7 @@ public final class DurableFiles {
             else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) sync(path);
         }
         Files.move(staged, target, StandardCopyOption.ATOMIC_MOVE);
-        syncDirectory(target.toAbsolutePath().getParent());
+        syncDirectory(parent(target.toAbsolutePath()));
     }
 
     /**
@@ -66,10 +68,10 @@ public final class DurableFiles {
             throws IOException {
         Path absolute = directory.toAbsolutePath();
         Path existing = absolute;
-        while (!Files.exists(existing)) existing = existing.getParent();
+        while (!Files.exists(existing)) existing = parent(existing);
         Files.createDirectories(directory, attributes);
-        for (Path created = absolute; !created.equals(existing); created = created.getParent()) {
-            syncDirectory(created.getParent());
+        for (Path created = absolute; !created.equals(existing); created = parent(created)) {
+            syncDirectory(parent(created));
         }
     }
 
@@ -91,6 +93,11 @@ public final class DurableFiles {
     public static void deleteTree(Path tree) throws IOException {
         if (!Files.exists(tree, LinkOption.NOFOLLOW_LINKS)) return;
         for (Path path : walk(tree).reversed()) Files.delete(path);
+    }
+
+    /** Returns the parent of an absolute path other than the root. */
+    private static Path parent(Path path) {
+        return requireNonNull(path.getParent());
     }
 
     private static void sync(Path path) throws IOException {

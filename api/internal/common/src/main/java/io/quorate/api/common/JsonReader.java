@@ -1,5 +1,7 @@
 package io.quorate.api.common;
 
+import org.jspecify.annotations.Nullable;
+
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -67,15 +69,15 @@ public final class JsonReader {
      * duplicate name wins. Arrays become lists, numbers become doubles, and strings, booleans and
      * null map to their Java counterparts.
      */
-    public static Object parse(String input) {
+    public static @Nullable Object parse(String input) {
         JsonReader json = new JsonReader(input);
         Object value = json.value(0);
         json.end();
         return value;
     }
 
-    private Object value(int depth) {
-        if (depth > MAX_DEPTH) throw unlike("less depth");
+    private @Nullable Object value(int depth) {
+        if (depth > MAX_DEPTH) throw tooDeep();
         return switch (kind()) {
             case OBJECT -> {
                 Map<String, Object> fields = new LinkedHashMap<>();
@@ -96,7 +98,7 @@ public final class JsonReader {
         };
     }
 
-    private static Object literalValue(String literal) {
+    private static @Nullable Object literalValue(String literal) {
         return switch (literal) {
             case "true" -> true;
             case "false" -> false;
@@ -166,7 +168,7 @@ public final class JsonReader {
     }
 
     private void skip(int depth) {
-        if (depth > MAX_DEPTH) throw unlike("less depth");
+        if (depth > MAX_DEPTH) throw tooDeep();
         switch (kind()) {
             case OBJECT -> {
                 for (boolean more = beginObject(); more; more = moreFields()) {
@@ -184,7 +186,7 @@ public final class JsonReader {
 
     /** Verifies that only whitespace remains. */
     public void end() {
-        if (peeked || nextToken() != null) throw unlike("the end");
+        if (peeked || nextToken() != null) throw syntaxError("end of input");
         parser.close();
     }
 
@@ -192,7 +194,7 @@ public final class JsonReader {
         consume(peek() == start, "'" + start.asString() + "'");
         int nesting = parser.streamReadContext().getNestingDepth();
         boolean more = more(end);
-        if (more && nesting > MAX_NESTING) throw unlike("less depth");
+        if (more && nesting > MAX_NESTING) throw tooDeep();
         return more;
     }
 
@@ -202,7 +204,7 @@ public final class JsonReader {
     }
 
     private JsonToken peek() {
-        if (!peeked && nextToken() == null) throw unlike("more");
+        if (!peeked && nextToken() == null) throw syntaxError("more input");
         peeked = true;
         return parser.currentToken();
     }
@@ -217,7 +219,7 @@ public final class JsonReader {
 
     /** Consumes the peeked token and returns its text. Jackson decodes strings only now. */
     private String consume(boolean matches, String expected) {
-        if (!matches) throw unlike(expected);
+        if (!matches) throw syntaxError(expected);
         peeked = false;
         try {
             return parser.getString();
@@ -230,8 +232,12 @@ public final class JsonReader {
         return new IllegalArgumentException("not JSON: " + e.getOriginalMessage() + position(), e);
     }
 
-    private IllegalArgumentException unlike(String expected) {
+    private IllegalArgumentException syntaxError(String expected) {
         return new IllegalArgumentException("not JSON: " + expected + " expected" + position());
+    }
+
+    private IllegalArgumentException tooDeep() {
+        return new IllegalArgumentException("not JSON: nesting too deep" + position());
     }
 
     private String position() {

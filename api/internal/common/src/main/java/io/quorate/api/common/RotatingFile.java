@@ -3,6 +3,8 @@ package io.quorate.api.common;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -108,7 +110,7 @@ public final class RotatingFile extends OutputStream {
             };
         }
 
-        private static Object field(Map<?, ?> fields, String name) {
+        private static @Nullable Object field(Map<?, ?> fields, String name) {
             for (Map.Entry<?, ?> field : fields.entrySet()) {
                 if (name.equalsIgnoreCase(String.valueOf(field.getKey()))) return field.getValue();
             }

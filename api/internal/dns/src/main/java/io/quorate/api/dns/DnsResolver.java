@@ -102,7 +102,9 @@ public final class DnsResolver {
                     failures.add(e);
                 }
             }
-            if (addresses.isEmpty()) throw new DnsException(failures.getFirst().getMessage(), true);
+            if (addresses.isEmpty()) {
+                throw new DnsException(String.valueOf(failures.getFirst().getMessage()), true);
+            }
             return addresses;
         } catch (UnknownHostException e) {
             throw new DnsException("lookup " + host + ": no such host", true);

@@ -1,10 +1,8 @@
 package io.quorate.api.http;
 
 import io.grpc.Attributes;
-import io.quorate.api.http.grpc.GrpcHeaders;
 
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
 /** The head of an HTTP request, independent of the HTTP version. Immutable. */
@@ -66,15 +64,6 @@ public final class HttpRequest {
         for (int i = 0; i < fields.size(); i += 2) {
             action.accept(fields.get(i), fields.get(i + 1));
         }
-    }
-
-    /**
-     * Returns the value of {@code grpc-timeout} in nanoseconds, or empty if there is none.
-     *
-     * @throws IllegalArgumentException if the header is malformed
-     */
-    public OptionalLong timeoutNanos() {
-        return GrpcHeaders.parseTimeout(header("grpc-timeout"));
     }
 
     /**

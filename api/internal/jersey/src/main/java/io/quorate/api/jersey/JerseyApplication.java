@@ -13,6 +13,7 @@ import org.glassfish.jersey.server.ApplicationHandler;
 import org.glassfish.jersey.server.ContainerRequest;
 import org.glassfish.jersey.server.ResourceConfig;
 import org.glassfish.jersey.server.ServerProperties;
+import org.jspecify.annotations.Nullable;
 
 import java.io.ByteArrayInputStream;
 import java.net.URI;
@@ -136,10 +137,8 @@ final class JerseyApplication {
                             || c >= 'A' && c <= 'Z'
                             || c >= '0' && c <= '9'
                             || URI_PUNCTUATION.indexOf(c) >= 0;
-            if (!allowed && escaped == null) {
-                escaped = new StringBuilder(target).delete(i, target.length());
-            }
             if (!allowed) {
+                if (escaped == null) escaped = new StringBuilder(target).delete(i, target.length());
                 // Each char is one byte, because connections decode the target as ISO 8859-1.
                 escaped.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
             } else if (escaped != null) {
@@ -154,7 +153,7 @@ final class JerseyApplication {
         INSTANCE;
 
         @Override
-        public Principal getUserPrincipal() {
+        public @Nullable Principal getUserPrincipal() {
             return null;
         }
 
@@ -169,7 +168,7 @@ final class JerseyApplication {
         }
 
         @Override
-        public String getAuthenticationScheme() {
+        public @Nullable String getAuthenticationScheme() {
             return null;
         }
     }

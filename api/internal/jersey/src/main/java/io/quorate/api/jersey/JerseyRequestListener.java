@@ -1,5 +1,7 @@
 package io.quorate.api.jersey;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
@@ -40,12 +42,13 @@ final class JerseyRequestListener implements HttpRequestListener {
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
-        body.write(bytes, offset, Math.min(length, maxBodyBytes + 1 - body.size()));
+        ByteArrayOutputStream buffer = requireNonNull(body);
+        buffer.write(bytes, offset, Math.min(length, maxBodyBytes + 1 - buffer.size()));
     }
 
     @Override
     public void onRequestEnd() {
-        RawRequest rawRequest = new RawRequest(request, body.toByteArray());
+        RawRequest rawRequest = new RawRequest(request, requireNonNull(body).toByteArray());
         body = null;
         application.get().handle(rawRequest, response).ifPresent(this::startStreaming);
     }

@@ -34,7 +34,10 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
     private final HttpResponseWriter response;
     private final boolean headRequest;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(256);
+
+    @SuppressWarnings("NullAway.Init") // Jersey writes the status and headers before it commits.
     private ResponseHead head;
+
     private @Nullable StreamingBody streamingBody;
 
     /**

@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -176,7 +178,7 @@ public class ChannelSocket extends Socket {
     }
 
     @Override
-    public SocketAddress getRemoteSocketAddress() {
+    public @Nullable SocketAddress getRemoteSocketAddress() {
         try {
             return channel.getRemoteAddress();
         } catch (IOException closed) {
@@ -185,7 +187,7 @@ public class ChannelSocket extends Socket {
     }
 
     @Override
-    public SocketAddress getLocalSocketAddress() {
+    public @Nullable SocketAddress getLocalSocketAddress() {
         try {
             return channel.getLocalAddress();
         } catch (IOException closed) {

@@ -2,6 +2,8 @@ package io.quorate.api.tls;
 
 import io.quorate.api.tls.pem.Pem;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -73,7 +75,7 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         return algorithm.startsWith("Ed") ? "EdDSA" : algorithm;
     }
 
-    private String alias(String... keyTypes) {
+    private @Nullable String alias(String... keyTypes) {
         String ownType = keyType(key.getAlgorithm());
         for (String type : keyTypes) {
             // EC_RSA denotes an EC key whose certificate was signed with RSA.
@@ -83,23 +85,25 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     }
 
     @Override
-    public String chooseClientAlias(String[] keyTypes, Principal[] issuers, Socket socket) {
+    public @Nullable String chooseClientAlias(
+            String[] keyTypes, Principal[] issuers, Socket socket) {
         return alias(keyTypes);
     }
 
     @Override
-    public String chooseEngineClientAlias(
+    public @Nullable String chooseEngineClientAlias(
             String[] keyTypes, Principal[] issuers, SSLEngine engine) {
         return alias(keyTypes);
     }
 
     @Override
-    public String chooseServerAlias(String keyType, Principal[] issuers, Socket socket) {
+    public @Nullable String chooseServerAlias(String keyType, Principal[] issuers, Socket socket) {
         return alias(keyType);
     }
 
     @Override
-    public String chooseEngineServerAlias(String keyType, Principal[] issuers, SSLEngine engine) {
+    public @Nullable String chooseEngineServerAlias(
+            String keyType, Principal[] issuers, SSLEngine engine) {
         return alias(keyType);
     }
 

@@ -2,8 +2,11 @@ package io.quorate.spi.discovery.tck;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
@@ -141,7 +144,7 @@ public abstract class DiscoveryContract {
         thread.join(SHORT_WAIT);
         thread.interrupt();
         assertTrue(thread.join(TIMEOUT), "discovery still blocks after an interrupt");
-        assertEquals(null, unexpected.get(), "an interrupt must cause a DiscoveryException");
+        assertNull(unexpected.get(), "an interrupt must cause a DiscoveryException");
     }
 
     @Test
@@ -152,7 +155,8 @@ public abstract class DiscoveryContract {
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> provider().discover(env("one", SINGLE_MEMBER, settings)));
-        assertTrue(rejection.getMessage().contains("no-such-setting"), rejection.getMessage());
+        String message = String.valueOf(rejection.getMessage());
+        assertTrue(message.contains("no-such-setting"), message);
     }
 
     /**
@@ -229,6 +233,6 @@ public abstract class DiscoveryContract {
 
     private TestDiscoveryEnv env(
             String name, Map<String, List<String>> members, Map<String, String> settings) {
-        return TestDiscoveryEnv.of(name, members.get(name), provider(), settings);
+        return TestDiscoveryEnv.of(name, requireNonNull(members.get(name)), provider(), settings);
     }
 }

@@ -667,7 +667,7 @@ public abstract class TransportContract {
         Options secure = Options.of(1).with(keys.trusting(true, keys));
         TransportException rejection =
                 assertThrows(TransportException.class, () -> peer(secure, shortTimeoutSettings()));
-        assertTrue(rejection.getMessage().contains("TLS"), rejection.getMessage());
+        assertMessageContains(rejection, "TLS");
     }
 
     @Test
@@ -705,9 +705,7 @@ public abstract class TransportContract {
                                         .open(
                                                 new FixedAddressEnv(a.address(), false),
                                                 new UnusedTransportHandler()));
-        assertTrue(
-                rejection.getMessage().contains(String.valueOf(a.address().getPort())),
-                rejection.getMessage());
+        assertMessageContains(rejection, String.valueOf(a.address().getPort()));
     }
 
     @Test
@@ -818,8 +816,12 @@ public abstract class TransportContract {
                 assertThrows(
                         ExecutionException.class,
                         () -> sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        assertInstanceOf(TransportException.class, thrown.getCause());
-        assertTrue(thrown.getCause().getMessage().contains(text), thrown.getCause().getMessage());
+        assertMessageContains(assertInstanceOf(TransportException.class, thrown.getCause()), text);
+    }
+
+    private static void assertMessageContains(Throwable error, String text) {
+        String message = error.getMessage();
+        assertTrue(message != null && message.contains(text), message);
     }
 
     private static void await(CountDownLatch latch) {

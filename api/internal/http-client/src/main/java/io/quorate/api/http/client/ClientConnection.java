@@ -74,6 +74,7 @@ final class ClientConnection implements ModalCloseable {
     private final Duration connectTimeout;
 
     /** The socket below TLS, whose close never blocks; null before the first attempt to connect. */
+    @SuppressWarnings("NullAway.Init") // Only close() reads it before connect(), and accepts null.
     private volatile Socket socket;
 
     private volatile boolean closed;

@@ -2,6 +2,7 @@ package io.quorate.api.http.grpc;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.hpack.HeaderBlockBuilder;
 import io.quorate.api.http.hpack.ReceivedHeaders;
 
@@ -209,28 +210,13 @@ public final class GrpcHeaders {
                         .add("te", "trailers")
                         .add("user-agent", userAgent);
         if (timeoutNanos.isPresent()) {
-            block.add("grpc-timeout", formatTimeout(timeoutNanos.getAsLong()));
+            block.add("grpc-timeout", GrpcTimeout.format(timeoutNanos.getAsLong()));
         }
         if (!encoding.equals("identity")) {
             block.add(ENCODING, encoding);
         }
         addMetadata(block, metadata);
         return block.build();
-    }
-
-    /**
-     * Formats a {@code grpc-timeout} value of at least 1 ns, in the finest unit that fits in eight
-     * digits.
-     */
-    public static String formatTimeout(long nanos) {
-        long amount = Math.max(1, nanos);
-        String units = "numSMH";
-        long[] factors = {1_000, 1_000, 1_000, 60, 60};
-        int unit = 0;
-        while (amount > 99_999_999L && unit < factors.length) {
-            amount = Math.ceilDiv(amount, factors[unit++]);
-        }
-        return Long.toString(amount) + units.charAt(unit);
     }
 
     /**
@@ -265,46 +251,5 @@ public final class GrpcHeaders {
                 };
         return status.withDescription(
                 "unexpected HTTP status " + code + ", content-type \"" + contentType + '"');
-    }
-
-    /**
-     * Parses a {@code grpc-timeout} value.
-     *
-     * @return the timeout in nanoseconds, or empty if the value is empty
-     * @throws IllegalArgumentException unless the value consists of 1 to 8 digits and a unit
-     */
-    public static OptionalLong parseTimeout(String value) {
-        if (value.isEmpty()) {
-            return OptionalLong.empty();
-        }
-        int digits = value.length() - 1;
-        long amount = 0;
-        for (int i = 0; i < digits; i++) {
-            int digit = value.charAt(i) - '0';
-            if (digit < 0 || digit > 9) {
-                throw malformedTimeout(value);
-            }
-            amount = amount * 10 + digit;
-        }
-        if (digits < 1 || digits > 8) {
-            throw malformedTimeout(value);
-        }
-        long unit =
-                switch (value.charAt(digits)) {
-                    case 'H' -> 3_600_000_000_000L;
-                    case 'M' -> 60_000_000_000L;
-                    case 'S' -> 1_000_000_000L;
-                    case 'm' -> 1_000_000L;
-                    case 'u' -> 1_000L;
-                    case 'n' -> 1L;
-                    default -> throw malformedTimeout(value);
-                };
-        // 99999999 hours overflow a long, so saturate at about 292 years.
-        return OptionalLong.of(amount > Long.MAX_VALUE / unit ? Long.MAX_VALUE : amount * unit);
-    }
-
-    private static IllegalArgumentException malformedTimeout(String value) {
-        return new IllegalArgumentException(
-                "malformed grpc-timeout: " + value.substring(0, Math.min(value.length(), 64)));
     }
 }

@@ -201,12 +201,14 @@ public final class MessageDeframer {
         return Optional.empty();
     }
 
+    @SuppressWarnings("NullAway") // startBody() has allocated the body.
     private void growBody(int needed) {
         if (needed > body.length) {
             body = Arrays.copyOf(body, Math.min(bodyLength, Math.max(needed, body.length * 2)));
         }
     }
 
+    @SuppressWarnings("NullAway") // startBody() has allocated the body.
     private void completeMessage() {
         completeMessages.add(new Message(body, prefix[0] == 1));
         if (creditedEarly > 0) {

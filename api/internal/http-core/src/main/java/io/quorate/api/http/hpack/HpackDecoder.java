@@ -3,8 +3,6 @@ package io.quorate.api.http.hpack;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 
-import org.jspecify.annotations.Nullable;
-
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -18,12 +16,13 @@ import java.nio.charset.StandardCharsets;
  */
 public final class HpackDecoder {
     private static final int FIELD_OVERHEAD = 32;
+    private static final byte[] EMPTY = {};
 
     private final HpackHeaderTable table;
     private final int maxListBytes;
     private byte[] scratch = new byte[256];
 
-    private byte @Nullable [] block;
+    private byte[] block = EMPTY;
     private int position;
     private int end;
 
@@ -65,7 +64,7 @@ public final class HpackDecoder {
             fieldSeen = true;
             listBytes += decodeField(firstByte, headers, listBytes);
         }
-        block = null;
+        block = EMPTY;
         return headers;
     }
 

@@ -1,8 +1,5 @@
 package io.quorate.api.http.hpack;
 
-import io.grpc.Attributes;
-import io.quorate.api.http.HttpRequest;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -214,17 +211,17 @@ public final class ReceivedHeaders {
     }
 
     /**
-     * Converts the list to a request head, deriving {@code host} from {@code :authority} if
-     * necessary.
+     * Returns alternating names and values, with {@code host} derived from {@code :authority} if it
+     * is absent.
      */
-    public HttpRequest toHttpRequest(Attributes attributes) {
+    public List<String> fieldsWithHost() {
         List<String> withHost = fields;
         if (!authority.isEmpty() && first("host").isEmpty()) {
             withHost = new ArrayList<>(fields);
             withHost.add("host");
             withHost.add(authority);
         }
-        return new HttpRequest(method, path, withHost, attributes);
+        return withHost;
     }
 
     public boolean hasGrpcContentType() {

@@ -1,5 +1,7 @@
 package io.quorate.api.http.http2;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
@@ -175,7 +177,7 @@ public final class Http2Writer {
             newStreamsDisabled = nextStreamId < 0;
             stream.window = initialWindow;
             stream.listener.onOpened(stream.id);
-            putHeaderBlock(stream.id, stream.headers, false);
+            putHeaderBlock(stream.id, requireNonNull(stream.headers), false);
             stream.headers = null;
             enqueue(stream);
         }
@@ -258,7 +260,11 @@ public final class Http2Writer {
      *
      * @return false if the stream has ended and nothing was queued
      */
-    public boolean send(OutboundStream stream, byte[] headers, byte[] message, byte[] trailers) {
+    public boolean send(
+            OutboundStream stream,
+            byte @Nullable [] headers,
+            byte @Nullable [] message,
+            byte @Nullable [] trailers) {
         boolean queued = offer(stream, headers, message, trailers);
         flush();
         return queued;
@@ -903,7 +909,7 @@ public final class Http2Writer {
     }
 
     private void putTrailers(OutboundStream stream) {
-        putHeaderBlock(stream.id, stream.trailers, true);
+        putHeaderBlock(stream.id, requireNonNull(stream.trailers), true);
         stream.trailers = null;
         if (!stream.remoteClosed) {
             putResetNoError(stream);

@@ -43,9 +43,9 @@ public final class SendBatch {
     public static void send(
             Http2Writer writer,
             OutboundStream stream,
-            byte[] headers,
-            byte[] message,
-            byte[] trailers) {
+            byte @Nullable [] headers,
+            byte @Nullable [] message,
+            byte @Nullable [] trailers) {
         if (!CURRENT.isBound()) {
             writer.send(stream, headers, message, trailers);
             return;

@@ -37,7 +37,7 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
      */
     private final @Nullable List<X509Certificate> trusted;
 
-    GoTrustManager(List<X509Certificate> trusted) {
+    GoTrustManager(@Nullable List<X509Certificate> trusted) {
         this.trusted = trusted;
     }
 

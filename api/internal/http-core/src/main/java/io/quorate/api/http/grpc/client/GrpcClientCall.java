@@ -51,7 +51,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Lock order: the lock of {@link Http2Writer}, then this monitor. No callback runs under the
  * monitor.
  */
-final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
+final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         implements Runnable, OutboundStream.Listener {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http");
 
@@ -64,7 +64,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     }
 
     private final GrpcClientConnection connection;
-    private final MethodDescriptor<Q, S> method;
+    private final MethodDescriptor<ReqT, RespT> method;
     private final CallOptions options;
     private final Executor executor;
     private final OutboundStream outboundStream;
@@ -72,8 +72,10 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     private final int maxMessageBytes;
     private final boolean singleRequest;
 
-    private Listener<S> listener;
-    private @Nullable Compressor compressor = Codec.Identity.NONE;
+    @SuppressWarnings("NullAway.Init") // Set by start().
+    private Listener<RespT> listener;
+
+    private Compressor compressor = Codec.Identity.NONE;
     private boolean compressMessages = true;
     private boolean halfClosed;
     private volatile Decompressor decompressor = Codec.Identity.NONE;
@@ -90,10 +92,12 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     private Metadata trailers = new Metadata();
     private @Nullable Status status;
     private boolean closedByServer;
-    private Future<?> deadlineTimer;
+    private @Nullable Future<?> deadlineTimer;
 
     GrpcClientCall(
-            GrpcClientConnection connection, MethodDescriptor<Q, S> method, CallOptions options) {
+            GrpcClientConnection connection,
+            MethodDescriptor<ReqT, RespT> method,
+            CallOptions options) {
         this.connection = connection;
         this.method = method;
         this.options = options;
@@ -120,7 +124,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     // ---- io.grpc.ClientCall
 
     @Override
-    public void start(Listener<S> responseListener, Metadata metadata) {
+    public void start(Listener<RespT> responseListener, Metadata metadata) {
         synchronized (this) {
             if (started) {
                 throw new IllegalStateException("call already started");
@@ -140,15 +144,15 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         }
         String encoding = options.getCompressor();
         if (encoding != null) {
-            compressor = CompressorRegistry.getDefaultInstance().lookupCompressor(encoding);
-            if (compressor == null) {
-                compressor = Codec.Identity.NONE;
+            Compressor found = CompressorRegistry.getDefaultInstance().lookupCompressor(encoding);
+            if (found == null) {
                 close(
                         Status.INTERNAL.withDescription("unknown compressor " + encoding),
                         new Metadata(),
                         false);
                 return;
             }
+            compressor = found;
         }
         String authority =
                 options.getAuthority() == null ? connection.authority() : options.getAuthority();
@@ -222,7 +226,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     }
 
     @Override
-    public void sendMessage(Q message) {
+    public void sendMessage(ReqT message) {
         if (halfClosed) {
             throw new IllegalStateException("call was half-closed");
         }
@@ -264,7 +268,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
     }
 
     @Override
-    public void cancel(@Nullable String message, Throwable cause) {
+    public void cancel(@Nullable String message, @Nullable Throwable cause) {
         Status cancelled = Status.CANCELLED.withCause(cause);
         close(
                 message == null ? cancelled : cancelled.withDescription(message),
@@ -545,7 +549,7 @@ final class GrpcClientCall<Q, S> extends ClientCall<Q, S>
         connection.writer().flushAsync();
     }
 
-    private S parse(MessageDeframer.Message message) throws StatusException {
+    private RespT parse(MessageDeframer.Message message) throws StatusException {
         if (message.compressed() && decompressor == Codec.Identity.NONE) {
             throw Status.INTERNAL
                     .withDescription("grpc: compressed flag set with identity or empty encoding")

@@ -188,7 +188,8 @@ public final class GrpcClientConnection extends Channel {
      * and must not block.
      */
     @Override
-    public <Q, S> ClientCall<Q, S> newCall(MethodDescriptor<Q, S> method, CallOptions options) {
+    public <ReqT, RespT> ClientCall<ReqT, RespT> newCall(
+            MethodDescriptor<ReqT, RespT> method, CallOptions options) {
         return new GrpcClientCall<>(this, method, options);
     }
 
@@ -232,7 +233,8 @@ public final class GrpcClientConnection extends Channel {
         try {
             frameReader.receive(bytes, offset, length);
         } catch (Http2ConnectionException e) {
-            writer.queueUnlimitedControlFrame(Http2Frames.goAway(0, e.code, e.getMessage()));
+            writer.queueUnlimitedControlFrame(
+                    Http2Frames.goAway(0, e.code, String.valueOf(e.getMessage())));
             writer.closeWhenDrained();
             abort(
                     Status.UNAVAILABLE.withDescription(

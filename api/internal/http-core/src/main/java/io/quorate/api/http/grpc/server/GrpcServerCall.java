@@ -43,7 +43,7 @@ import java.util.Optional;
  * <p>Lock order: the lock of {@link Http2Writer}, then this monitor. No callback runs under the
  * monitor.
  */
-final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
+final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         implements Runnable, ServerStream, OutboundStream.Listener {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http");
 
@@ -61,16 +61,16 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     private static final class NoopListener<T> extends ServerCall.Listener<T> {}
 
     private final GrpcServerConnection connection;
-    private final ServerMethodDefinition<Q, S> definition;
-    private final MethodDescriptor<Q, S> method;
+    private final ServerMethodDefinition<ReqT, RespT> definition;
+    private final MethodDescriptor<ReqT, RespT> method;
     private final ReceivedHeaders headers;
     private final Context.CancellableContext context;
     private final OutboundStream outboundStream;
     private final MessageDeframer deframer;
 
     // Confined to run().
-    private ServerCall.Listener<Q> listener = new NoopListener<>();
-    private @Nullable Decompressor decompressor = Codec.Identity.NONE;
+    private ServerCall.Listener<ReqT> listener = new NoopListener<>();
+    private Decompressor decompressor = Codec.Identity.NONE;
 
     // Confined to the handler, which the ServerCall contract limits to one thread at a time.
     private byte @Nullable [] responseHeaders;
@@ -97,7 +97,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     GrpcServerCall(
             GrpcServerConnection connection,
             int id,
-            ServerMethodDefinition<Q, S> definition,
+            ServerMethodDefinition<ReqT, RespT> definition,
             ReceivedHeaders headers,
             Context.CancellableContext context) {
         this.connection = connection;
@@ -351,9 +351,8 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         }
         String encoding = headers.first(GrpcHeaders.ENCODING);
         if (!encoding.isEmpty() && !encoding.equals("identity")) {
-            decompressor = connection.server().decompressors().lookupDecompressor(encoding);
-            if (decompressor == null) {
-                decompressor = Codec.Identity.NONE;
+            Decompressor found = connection.server().decompressors().lookupDecompressor(encoding);
+            if (found == null) {
                 throw Status.UNIMPLEMENTED
                         .withDescription(
                                 "grpc: Decompressor is not installed for grpc-encoding \""
@@ -361,6 +360,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
                                         + '"')
                         .asException();
             }
+            decompressor = found;
         }
         deframer.resetDemand();
         listener = definition.getServerCallHandler().startCall(this, metadata);
@@ -370,7 +370,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         }
     }
 
-    private Q parse(MessageDeframer.Message message) throws StatusException {
+    private ReqT parse(MessageDeframer.Message message) throws StatusException {
         if (message.compressed() && decompressor == Codec.Identity.NONE) {
             throw Status.INTERNAL
                     .withDescription("grpc: compressed flag set with identity or empty encoding")
@@ -445,7 +445,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
      * GrpcServerSettings#streamQueueBytes}.
      */
     @Override
-    public void sendMessage(S message) {
+    public void sendMessage(RespT message) {
         if (responseHeaders == null && !responseHeadersSent) {
             throw new IllegalStateException("sendHeaders has not been called");
         }
@@ -565,7 +565,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     }
 
     @Override
-    public MethodDescriptor<Q, S> getMethodDescriptor() {
+    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
         return method;
     }
 }

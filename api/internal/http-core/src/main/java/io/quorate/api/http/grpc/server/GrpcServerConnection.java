@@ -6,6 +6,7 @@ import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.grpc.GrpcHeaders;
@@ -24,6 +25,8 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2Frames;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -456,7 +459,9 @@ public final class GrpcServerConnection {
     /** Handles a request that is not gRPC. */
     private void openHttpStream(int stream, boolean endStream, ReceivedHeaders headers)
             throws Http2ConnectionException {
-        HttpRequest request = headers.toHttpRequest(attributes);
+        HttpRequest request =
+                new HttpRequest(
+                        headers.method(), headers.path(), headers.fieldsWithHost(), attributes);
         if (!httpHandler.canHandle(request)) {
             sendImmediateResponse(
                     stream,
@@ -503,7 +508,7 @@ public final class GrpcServerConnection {
     }
 
     /** Returns the stream, or null if it was not open. */
-    private ServerStream unregister(int stream) {
+    private @Nullable ServerStream unregister(int stream) {
         ServerStream call = calls.remove(stream);
         if (call != null) streamCosts.addAndGet(-cost(call.requestHeaders()));
         return call;
@@ -533,7 +538,7 @@ public final class GrpcServerConnection {
         }
         OptionalLong timeout;
         try {
-            timeout = GrpcHeaders.parseTimeout(headers.first("grpc-timeout"));
+            timeout = GrpcTimeout.parse(headers.first("grpc-timeout"));
         } catch (IllegalArgumentException e) {
             sendImmediateResponse(
                     stream,
@@ -544,10 +549,10 @@ public final class GrpcServerConnection {
         startGrpcCall(stream, endStream, method.get(), headers, timeout);
     }
 
-    private <Q, S> void startGrpcCall(
+    private <ReqT, RespT> void startGrpcCall(
             int stream,
             boolean endStream,
-            ServerMethodDefinition<Q, S> method,
+            ServerMethodDefinition<ReqT, RespT> method,
             ReceivedHeaders headers,
             OptionalLong timeout) {
         Context.CancellableContext context =
@@ -557,7 +562,8 @@ public final class GrpcServerConnection {
                                 Deadline.after(
                                         timeout.getAsLong(), TimeUnit.NANOSECONDS, server.ticker()),
                                 server.timer());
-        GrpcServerCall<Q, S> call = new GrpcServerCall<>(this, stream, method, headers, context);
+        GrpcServerCall<ReqT, RespT> call =
+                new GrpcServerCall<>(this, stream, method, headers, context);
         register(call);
         if (timeout.isPresent()) {
             context.addListener(
@@ -859,7 +865,7 @@ public final class GrpcServerConnection {
 
     /** Closes the connection because of a connection error. */
     private void fail(Http2ConnectionException e) {
-        closeWithGoAway(e.code, e.getMessage());
+        closeWithGoAway(e.code, String.valueOf(e.getMessage()));
     }
 
     /** Cancels all calls, sends a final GOAWAY and closes the connection. */

@@ -42,6 +42,7 @@ final class PlainHttpStream
     private final OutboundStream outboundStream;
 
     /** Null until the handler has returned it. The handler may respond before that. */
+    @SuppressWarnings("NullAway.Init") // Set by open(), before any request data is delivered.
     private volatile HttpRequestListener listener;
 
     // Confined to the responding thread.
@@ -162,7 +163,7 @@ final class PlainHttpStream
     /**
      * Returns the next chunk of the body, {@link #EMPTY} at its end, or null if nothing is pending.
      */
-    private synchronized byte[] nextChunk() {
+    private synchronized byte @Nullable [] nextChunk() {
         running = hasPendingEvents();
         if (!running) {
             return null;

@@ -12,7 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.quorate.api.http.grpc.GrpcHeaders;
+import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TestService;
 import io.quorate.api.http.http2.frame.Http2Frames;
@@ -314,12 +314,12 @@ final class GrpcClientConnectionTest {
 
     @Test
     void timeoutsAreWrittenInTheFinestUnitThatFits() {
-        assertEquals("1n", GrpcHeaders.formatTimeout(0));
-        assertEquals("99999999n", GrpcHeaders.formatTimeout(99_999_999));
-        assertEquals("100000u", GrpcHeaders.formatTimeout(100_000_000));
-        assertEquals("5000000u", GrpcHeaders.formatTimeout(5_000_000_000L));
+        assertEquals("1n", GrpcTimeout.format(0));
+        assertEquals("99999999n", GrpcTimeout.format(99_999_999));
+        assertEquals("100000u", GrpcTimeout.format(100_000_000));
+        assertEquals("5000000u", GrpcTimeout.format(5_000_000_000L));
         for (long nanos : new long[] {1, 123_456_789, 86_400_000_000_000L, Long.MAX_VALUE}) {
-            long parsed = GrpcHeaders.parseTimeout(GrpcHeaders.formatTimeout(nanos)).orElseThrow();
+            long parsed = GrpcTimeout.parse(GrpcTimeout.format(nanos)).orElseThrow();
             assertTrue(parsed >= nanos, () -> nanos + " became " + parsed);
             assertTrue(parsed - nanos <= nanos / 1000, () -> nanos + " became " + parsed);
         }

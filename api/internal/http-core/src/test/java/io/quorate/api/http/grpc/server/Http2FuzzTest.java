@@ -12,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
@@ -254,7 +255,7 @@ class Http2FuzzTest {
         assertNotNull(GrpcHeaders.parseStatus(headers));
         try {
             GrpcHeaders.toMetadata(headers);
-            assertTrue(GrpcHeaders.parseTimeout(headers.first("grpc-timeout")).orElse(0) >= 0);
+            assertTrue(GrpcTimeout.parse(headers.first("grpc-timeout")).orElse(0) >= 0);
         } catch (IllegalArgumentException e) {
             // Documented for malformed values.
         }

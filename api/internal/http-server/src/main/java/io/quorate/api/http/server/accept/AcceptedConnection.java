@@ -10,6 +10,8 @@ import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -28,7 +30,7 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
     private final ProtocolSelector selector;
     private final ConnectionContext plainContext;
     private final long openedNanos = System.nanoTime();
-    private volatile ServerConnection delegate;
+    private volatile @Nullable ServerConnection delegate;
 
     AcceptedConnection(ProtocolSelector selector, ConnectionContext plainContext) {
         this.selector = selector;

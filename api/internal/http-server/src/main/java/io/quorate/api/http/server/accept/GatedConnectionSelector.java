@@ -8,6 +8,8 @@ import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -65,7 +67,7 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
         private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
         /** Null until the server is ready. */
-        private volatile ServerConnection connection;
+        private volatile @Nullable ServerConnection connection;
 
         GatedConnection(ConnectionContext context) {
             this.context = context;

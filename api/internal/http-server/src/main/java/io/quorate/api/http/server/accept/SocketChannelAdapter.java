@@ -3,6 +3,8 @@ package io.quorate.api.http.server.accept;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.HelidonSocket;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
@@ -43,7 +45,7 @@ final class SocketChannelAdapter extends SocketChannel {
         return length;
     }
 
-    private byte[] readChunk() throws IOException {
+    private byte @Nullable [] readChunk() throws IOException {
         if (!isOpen()) throw new ClosedChannelException();
         try {
             return socket.get();

@@ -103,8 +103,8 @@ public final class OriginPolicy implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         String origin = headers.get(ORIGIN);
         if (origin == null || isListed(origin)) return next.startCall(call, headers);
         call.close(Status.PERMISSION_DENIED.withDescription(REJECTION_MESSAGE), new Metadata());

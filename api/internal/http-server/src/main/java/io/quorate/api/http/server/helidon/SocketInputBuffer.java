@@ -3,6 +3,8 @@ package io.quorate.api.http.server.helidon;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.common.socket.HelidonSocket;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 
@@ -73,7 +75,7 @@ public final class SocketInputBuffer {
         return true;
     }
 
-    private byte[] readChunk() {
+    private byte @Nullable [] readChunk() {
         int prefetchedBytes = prefetched.available();
         if (prefetchedBytes > 0) {
             return prefetched.readBytes(prefetchedBytes);

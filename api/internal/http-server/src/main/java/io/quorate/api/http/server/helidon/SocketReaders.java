@@ -4,6 +4,8 @@ import io.helidon.common.buffers.DataReader;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.webserver.CloseConnectionException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.UncheckedIOException;
 
 /** Creates Helidon readers for sockets that Helidon did not create itself. */
@@ -18,7 +20,7 @@ public final class SocketReaders {
      * Returns the next bytes, or null at end of stream. A lost connection or a failed handshake is
      * reported as {@link CloseConnectionException}, which Helidon treats as routine.
      */
-    static byte[] readChunk(HelidonSocket socket) {
+    static byte @Nullable [] readChunk(HelidonSocket socket) {
         try {
             return socket.get();
         } catch (UncheckedIOException e) {

@@ -4,6 +4,8 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.common.socket.PeerInfo;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,7 +33,7 @@ public final class StreamSocket implements HelidonSocket {
 
     /** Returns the next bytes, or null at end of stream. */
     @Override
-    public byte[] get() {
+    public byte @Nullable [] get() {
         try {
             int length = in.read(readBuffer);
             return length < 0 ? null : Arrays.copyOf(readBuffer, length);

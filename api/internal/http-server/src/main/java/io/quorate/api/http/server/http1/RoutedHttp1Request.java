@@ -101,7 +101,7 @@ final class RoutedHttp1Request extends SingleRequestContext {
         }
     }
 
-    private byte[] next() {
+    private byte @Nullable [] next() {
         if (headBytes != null) {
             byte[] bytes = headBytes;
             headBytes = null;
@@ -118,7 +118,7 @@ final class RoutedHttp1Request extends SingleRequestContext {
         }
     }
 
-    private byte[] nextBodyChunk() throws EOFException, BadRequestException {
+    private byte @Nullable [] nextBodyChunk() throws EOFException, BadRequestException {
         int count = body.next();
         byte[] data = Arrays.copyOfRange(input.bytes(), input.from(), input.from() + count);
         body.consume(count);

@@ -10,6 +10,8 @@ import io.quorate.api.http.server.helidon.PeerAttributes;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 import io.quorate.api.http.server.helidon.SocketSink;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 
 /**
@@ -22,7 +24,7 @@ final class HelidonHttp2Connection implements ServerConnection {
     private final ConnectionContext context;
     private final SocketSink sink;
     private final long openedNanos = System.nanoTime();
-    private volatile GrpcServerConnection core;
+    private volatile @Nullable GrpcServerConnection core;
 
     /**
      * Creates a connection.

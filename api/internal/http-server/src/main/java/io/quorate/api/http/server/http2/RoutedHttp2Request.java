@@ -108,7 +108,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         return translator;
     }
 
-    private byte[] next() {
+    private byte @Nullable [] next() {
         if (head != null) {
             byte[] bytes = head;
             head = null;
@@ -134,7 +134,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
      * Blocks until the next chunk arrives. Returns null at the end of the body, which Helidon sees
      * as end of stream.
      */
-    private synchronized byte[] nextBodyChunk() {
+    private synchronized byte @Nullable [] nextBodyChunk() {
         while (body.isEmpty() && !ended && !cancelled) {
             try {
                 wait();

@@ -266,8 +266,10 @@ final class ConformanceService {
      */
     private static final class EchoMetadataInterceptor implements ServerInterceptor {
         @Override
-        public <Q, S> ServerCall.Listener<Q> interceptCall(
-                ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+        public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+                ServerCall<ReqT, RespT> call,
+                Metadata headers,
+                ServerCallHandler<ReqT, RespT> next) {
             if (headers.containsKey(REJECT)) {
                 call.close(Status.UNAUTHENTICATED.withDescription("rejected"), new Metadata());
                 return new ServerCall.Listener<>() {};
@@ -276,7 +278,7 @@ final class ConformanceService {
                 return next.startCall(call, headers);
             }
             var echoing =
-                    new io.grpc.ForwardingServerCall.SimpleForwardingServerCall<Q, S>(call) {
+                    new io.grpc.ForwardingServerCall.SimpleForwardingServerCall<ReqT, RespT>(call) {
                         @Override
                         public void sendHeaders(Metadata response) {
                             response.put(ECHO, headers.get(ECHO));
