@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * {@code bin/quorate-pack}, which builds tarballs, a container image and Linux packages from a
  * recipe.
  */
+@NullMarked
 module io.quorate.packager {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;

@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * {@code etcd grpc-proxy}, a gRPC proxy that reduces the load on a cluster by coalescing and
  * caching requests.
  */
+@NullMarked
 module io.quorate.proxy {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.client;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Benchmarks one server process, two in comparison, or a storage plugin in isolation. */
+@NullMarked
 module io.quorate.benchmarks {
     requires static transitive org.jspecify;
     requires HdrHistogram;

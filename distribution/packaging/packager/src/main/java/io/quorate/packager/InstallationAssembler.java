@@ -111,10 +111,6 @@ final class InstallationAssembler {
                             .formatted(
                                     pluginFlag.group(1),
                                     pluginFlag.group(2),
-                                    String.join(", ", plugins))
-                            .formatted(
-                                    pluginFlag.group(1),
-                                    pluginFlag.group(2),
                                     String.join(", ", plugins)));
         }
     }

@@ -1,5 +1,6 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
@@ -32,7 +33,7 @@ final class JavaRuntime {
         ExternalTools.run(
                 jlink.toString(),
                 "-J-XX:TieredStopAtLevel=1",
-                "--add-modules=" + String.join(",", modules(runtime.getParent())),
+                "--add-modules=" + String.join(",", modules(requireNonNull(runtime.getParent()))),
                 "--strip-debug",
                 "--no-man-pages",
                 "--no-header-files",

@@ -1,5 +1,6 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
 import io.quorate.api.common.ClosestMatch;
 
 import java.util.Collection;
@@ -23,7 +24,12 @@ final class PackagingException extends RuntimeException {
                         .orElse(".");
         return new PackagingException(
                 "unknown %s \"%s\"%s Valid values: %s"
-                        .formatted(kind, name, suggestion, String.join(", ", known))
                         .formatted(kind, name, suggestion, String.join(", ", known)));
+    }
+
+    /** Returns the message, which is never null. */
+    @Override
+    public String getMessage() {
+        return requireNonNull(super.getMessage());
     }
 }

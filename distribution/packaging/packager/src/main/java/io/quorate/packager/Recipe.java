@@ -1,5 +1,6 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
 import io.quorate.cli.system.DistributionConfig;
 
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import java.util.Optional;
  *
  * @param directory the directory of the file, against which relative paths are resolved
  * @param name the name of the artifacts, packages, image and directory under {@code /opt}
- * @param without the modules to remove, such as {@code backends/xodus}
+ * @param without the modules to remove, named as described in {@link ModuleRemover}
  * @param plugins the plugins to add, each an argument of {@code etcd plugins install}
  */
 record Recipe(
@@ -87,14 +88,14 @@ record Recipe(
             String name = String.valueOf(key);
             if (!KEYS.contains(name)) throw PackagingException.unknown("key", name, KEYS);
         }
-        Path directory = file.toAbsolutePath().getParent();
+        Path directory = requireNonNull(file.toAbsolutePath().getParent());
         return new Recipe(
                 directory,
-                licenseFile(yaml, "name").orElse(""),
-                licenseFile(yaml, "version").orElse(baseVersion),
-                licenseFile(yaml, "product"),
-                licenseFile(yaml, "support"),
-                licenseFile(yaml, "license").orElse("Apache-2.0"),
+                optionalString(yaml, "name").orElse(""),
+                optionalString(yaml, "version").orElse(baseVersion),
+                optionalString(yaml, "product"),
+                optionalString(yaml, "support"),
+                optionalString(yaml, "license").orElse("Apache-2.0"),
                 licenseTexts(directory, stringList(yaml, "license-texts")),
                 stringList(yaml, "without"),
                 stringList(yaml, "plugins"),
@@ -114,8 +115,8 @@ record Recipe(
     /** Returns the configuration that the distribution's programs read at start-up. */
     DistributionConfig distribution() {
         List<String> labels = new ArrayList<>();
-        product.ifPresent(licenseFile -> labels.add("Product: " + licenseFile + " " + version));
-        support.ifPresent(licenseFile -> labels.add("Support: " + licenseFile));
+        product.ifPresent(title -> labels.add("Product: " + title + " " + version));
+        support.ifPresent(contact -> labels.add("Support: " + contact));
         return new DistributionConfig(labels, defaults);
     }
 
@@ -128,15 +129,15 @@ record Recipe(
                         .setSchema(new FailsafeSchema())
                         .build();
         try {
-            String licenseFile = Files.readString(file);
-            checkStructure(file, new ParserImpl(settings, new StreamReader(settings, licenseFile)));
+            String text = Files.readString(file);
+            checkStructure(file, new ParserImpl(settings, new StreamReader(settings, text)));
             List<Object> documents = new ArrayList<>();
-            new Load(settings).loadAllFromString(licenseFile).forEach(documents::add);
+            new Load(settings).loadAllFromString(text).forEach(documents::add);
             if (documents.size() == 1) return documents.getFirst();
             throw new PackagingException(
                     file + " must contain exactly one YAML document, with at least a name");
         } catch (YamlEngineException e) {
-            throw new PackagingException(e.getMessage());
+            throw new PackagingException(String.valueOf(e.getMessage()));
         }
     }
 
@@ -189,19 +190,19 @@ record Recipe(
         throw new PackagingException(description + " must be a mapping of \"name: value\" entries");
     }
 
-    private static Optional<String> licenseFile(Map<?, ?> yaml, String key) {
+    private static Optional<String> optionalString(Map<?, ?> yaml, String key) {
         return Optional.ofNullable(yaml.get(key)).map(value -> singleLine(key, value));
     }
 
     private static List<String> stringList(Map<?, ?> yaml, String key) {
         if (!(yaml.get(key) instanceof List<?> list)) {
-            return licenseFile(yaml, key).stream().toList();
+            return optionalString(yaml, key).stream().toList();
         }
         return list.stream().map(value -> singleLine("each entry of " + key, value)).toList();
     }
 
     private static String singleLine(String description, Object value) {
-        if (value instanceof String licenseFile && licenseFile.matches(".*")) return licenseFile;
+        if (value instanceof String line && line.matches(".*")) return line;
         throw new PackagingException(description + " must be one line of text");
     }
 }

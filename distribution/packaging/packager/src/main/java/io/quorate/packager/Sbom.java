@@ -1,5 +1,6 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
 import io.quorate.api.common.JsonReader;
 
 import java.io.IOException;
@@ -40,16 +41,16 @@ record Sbom(
                             + "; run quorate-pack from a tarball built by `mvn package`");
         }
         var json = (Map<String, Object>) JsonReader.parse(Files.readString(home.resolve(FILE)));
-        var metadata = (Map<String, Map<String, Object>>) json.get("metadata");
-        var components = (List<Map<String, Object>>) json.get("components");
+        var metadata = (Map<String, Map<String, Object>>) requireNonNull(json.get("metadata"));
+        var components = (List<Map<String, Object>>) requireNonNull(json.get("components"));
         Map<String, List<String>> dependencies = new HashMap<>();
-        for (var entry : (List<Map<String, Object>>) json.get("dependencies")) {
+        for (var entry : (List<Map<String, Object>>) requireNonNull(json.get("dependencies"))) {
             dependencies.put(
                     (String) entry.get("ref"),
                     (List<String>) entry.getOrDefault("dependsOn", List.of()));
         }
         return new Sbom(
-                new SbomComponent(metadata.get("component")),
+                new SbomComponent(requireNonNull(metadata.get("component"))),
                 components.stream().map(SbomComponent::new).toList(),
                 dependencies);
     }

@@ -1,5 +1,6 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -42,16 +43,20 @@ record SbomComponent(Map<String, Object> fields) {
     }
 
     String ref() {
-        return (String) fields.get("bom-ref");
+        return requiredField("bom-ref");
     }
 
     String name() {
-        return (String) fields.get("name");
+        return requiredField("name");
     }
 
     String version() {
-        return (String) fields.get("version");
-    }
+        return requiredField("version");
+}
+
+private String requiredField(String field) {
+return (String) requireNonNull(fields.get(field), field);
+}
 
     /** Returns the jar's file name by Maven's convention. */
     String jarName() {

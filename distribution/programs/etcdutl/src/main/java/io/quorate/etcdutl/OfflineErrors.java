@@ -39,10 +39,10 @@ final class OfflineErrors {
         } catch (EtcdException e) {
             throw Etcdutl.failure(e.error().message().replaceFirst("^etcdserver: ", ""));
         } catch (StorageException | ConfigException e) {
-            throw Etcdutl.failure(e.getMessage());
+            throw Etcdutl.failure(String.valueOf(e.getMessage()));
         } catch (CompletionException e) {
             if (!(e.getCause() instanceof StorageException cause)) throw e;
-            throw Etcdutl.failure(cause.getMessage());
+            throw Etcdutl.failure(String.valueOf(cause.getMessage()));
         }
     }
 

@@ -67,7 +67,7 @@ public final class GrpcProxy implements AutoCloseable {
     private final List<HttpListener> listeners = new ArrayList<>();
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
-    private @Nullable GrpcEndpoint mount;
+    private @Nullable GrpcEndpoint grpcEndpoint;
 
     private GrpcProxy(ProxyConfig config) {
         ProxyConfig.UpstreamConfig upstreamConfig = config.upstream();
@@ -182,8 +182,7 @@ public final class GrpcProxy implements AutoCloseable {
                         false,
                         web -> {
                             web.maxTcpConnections(maxConnections);
-                            mount =
-                                    GrpcEndpoint.install(
+                            grpcEndpoint = GrpcEndpoint.install(
                                             web,
                                             definitions,
                                             listenerConfig.connections(),
@@ -228,20 +227,20 @@ public final class GrpcProxy implements AutoCloseable {
         // Close the long-lived streams first, so that they do not use up the grace period.
         watches.close();
         leases.close();
-        if (mount != null) {
-            drain();
+        if (grpcEndpoint != null) {
+            drain(grpcEndpoint);
         }
         listeners.forEach(HttpListener::close);
-        if (mount != null) {
-            mount.close();
+        if (grpcEndpoint != null) {
+            grpcEndpoint.close();
         }
         upstream.close();
         terminated.complete(null);
     }
 
-    private void drain() {
+    private static void drain(GrpcEndpoint endpoint) {
         try {
-            mount.stop(SHUTDOWN_GRACE_PERIOD)
+            endpoint.stop(SHUTDOWN_GRACE_PERIOD)
                     .get(SHUTDOWN_GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
             LOG.log(INFO, "aborting RPCs that did not complete within the shutdown grace period");

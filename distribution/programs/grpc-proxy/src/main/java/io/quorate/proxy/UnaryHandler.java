@@ -1,5 +1,7 @@
 package io.quorate.proxy;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -17,7 +19,7 @@ record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byt
         // Request two messages in order to detect a client that sends more than one.
         call.request(2);
         return new ServerCall.Listener<>() {
-            private byte[] request;
+            private byte @Nullable [] request;
             private int requestCount;
 
             @Override
@@ -29,7 +31,7 @@ record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byt
             @Override
             public void onHalfClose() {
                 if (requestCount == 1) {
-                    respond(call, request, CallerMetadata.of(headers));
+                    respond(call, requireNonNull(request), CallerMetadata.of(headers));
                 } else {
                     call.close(
                             Status.INTERNAL.withDescription(

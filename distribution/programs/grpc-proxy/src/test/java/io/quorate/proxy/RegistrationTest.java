@@ -1,5 +1,6 @@
 package io.quorate.proxy;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.client.Client;
@@ -38,7 +39,7 @@ final class RegistrationTest {
                     TestProxies.startRegistered("two:2", ClientConfig.of(listener.endpoint()))) {
                 TestMember.await("both proxies are registered", () -> urls(client).size() == 2);
                 assertEquals(List.of("one:1", "two:2"), urls(client));
-                assertEquals(second.address().port(), second.address().port());
+                assertNotEquals(first.address().port(), second.address().port());
             }
             // The closed proxy has deregistered; etcd's proxy stays listed until its lease expires.
             assertEquals(List.of("one:1"), urls(client));

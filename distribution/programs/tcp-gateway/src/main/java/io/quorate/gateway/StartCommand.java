@@ -93,7 +93,6 @@ final class StartCommand {
             if (!flags.isSet("endpoints")) {
                 throw failure(
                         "no endpoints found: %s has no secure SRV records; use --insecure-discovery to accept insecure ones, or set --endpoints"
-                                .formatted(domain)
                                 .formatted(domain));
             }
         }
@@ -120,7 +119,7 @@ final class StartCommand {
                     DnsResolver.SYSTEM.lookupServices(
                             "etcd-client", flags.getString("discovery-srv-name"), domain);
         } catch (DnsException e) {
-            throw failure(e.getMessage());
+            throw failure(String.valueOf(e.getMessage()));
         }
         log.log(
                 "info",
@@ -215,7 +214,7 @@ final class StartCommand {
             log.log(
                     "error",
                     "failed to notify systemd for readiness",
-                    line -> line.with("error", e.getMessage()));
+                    line -> line.with("error", String.valueOf(e.getMessage())));
         }
     }
 

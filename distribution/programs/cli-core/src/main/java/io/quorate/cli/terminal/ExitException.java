@@ -1,5 +1,6 @@
 package io.quorate.cli.terminal;
 
+import static java.util.Objects.requireNonNull;
 /**
  * Terminates a command with an exit code. A non-empty message is printed to standard error as
  * {@code Error: MESSAGE}.
@@ -43,5 +44,11 @@ public final class ExitException extends RuntimeException {
     /** Returns the process exit code, 0 to 255. */
     public int code() {
         return code;
+    }
+
+    /** Returns the message, which is never null. */
+    @Override
+    public String getMessage() {
+        return requireNonNull(super.getMessage());
     }
 }

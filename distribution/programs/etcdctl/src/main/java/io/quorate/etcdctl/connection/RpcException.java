@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.connection;
 
+import static java.util.Objects.requireNonNull;
 import io.grpc.Status;
 
 /** Thrown when an RPC fails. The message is the one that etcd's Go client would return. */
@@ -62,5 +63,11 @@ public final class RpcException extends RuntimeException {
             }
         }
         return name.toString();
+    }
+
+    /** Returns the message, which is never null. */
+    @Override
+    public String getMessage() {
+        return requireNonNull(super.getMessage());
     }
 }

@@ -29,7 +29,7 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.etcdctl.command.cluster.AlarmCommands;
+
 import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;
@@ -259,7 +259,7 @@ final class FieldsPrinter extends Printer {
         header(response.getHeader());
         for (AlarmMember alarm : response.getAlarmsList()) {
             id("MemberID", alarm.getMemberID());
-            raw("AlarmType", AlarmCommands.typeName(alarm));
+            raw("AlarmType", TableRows.alarmTypeName(alarm));
             blankLine();
         }
     }

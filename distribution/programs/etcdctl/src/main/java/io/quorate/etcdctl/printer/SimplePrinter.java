@@ -36,7 +36,7 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.etcdctl.command.cluster.AlarmCommands;
+
 import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;
@@ -286,7 +286,7 @@ final class SimplePrinter extends Printer {
                 alarm.getMemberID() == 0
                         ? ""
                         : "memberID:" + Long.toUnsignedString(alarm.getMemberID());
-        String kind = alarm.getAlarmValue() == 0 ? "" : "alarm:" + AlarmCommands.typeName(alarm);
+        String kind = alarm.getAlarmValue() == 0 ? "" : "alarm:" + TableRows.alarmTypeName(alarm);
         return member + (member.isEmpty() || kind.isEmpty() ? "" : " ") + kind;
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.etcdctl.printer;
 
+import io.quorate.api.proto.AlarmType;
+import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.ByteStrings;
 import io.quorate.api.proto.Member;
@@ -113,5 +115,12 @@ final class TableRows {
                             String.valueOf(hash.response().getHashRevision())));
         }
         return rows;
+    }
+
+    /** Returns the name of the alarm's type or, as Go does, the number of an unknown type. */
+    static String alarmTypeName(AlarmMember alarm) {
+        return alarm.getAlarm() == AlarmType.UNRECOGNIZED
+                ? Integer.toString(alarm.getAlarmValue())
+                : alarm.getAlarm().name();
     }
 }

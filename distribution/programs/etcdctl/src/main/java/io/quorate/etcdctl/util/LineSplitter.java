@@ -63,7 +63,7 @@ public final class LineSplitter {
         try {
             return GoFormat.unquote(token);
         } catch (InvalidValueException e) {
-            throw new ExitException(ExitException.INVALID_INPUT, e.getMessage());
+            throw new ExitException(ExitException.INVALID_INPUT, String.valueOf(e.getMessage()));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.v2;
 
+import static java.util.Objects.requireNonNull;
 import java.util.List;
 
 /** Thrown when a v2 request fails or is rejected. The message is that of etcd's Go client. */
@@ -54,5 +55,11 @@ final class V2Exception extends Exception {
 
     Stage stage() {
         return stage;
+    }
+
+    /** Returns the message, which is never null. */
+    @Override
+    public String getMessage() {
+        return requireNonNull(super.getMessage());
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.proxy.kv;
 
+import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.Counter;
@@ -124,7 +125,7 @@ public final class RangeCache {
     }
 
     /** Returns the cached response, or null if it is absent or expired. */
-    private synchronized byte[] find(RangeRequest cacheKey) {
+    private synchronized byte @Nullable [] find(RangeRequest cacheKey) {
         Entry entry = entries.get(cacheKey);
         if (entry == null) {
             return null;
@@ -164,7 +165,7 @@ public final class RangeCache {
         }
         totalBytes -= entry.message.length;
         if (!rangeRequests.remove(cacheKey)) {
-            Set<RangeRequest> sameKey = singleKeyRequests.get(cacheKey.getKey());
+            Set<RangeRequest> sameKey = requireNonNull(singleKeyRequests.get(cacheKey.getKey()));
             sameKey.remove(cacheKey);
             if (sameKey.isEmpty()) {
                 singleKeyRequests.remove(cacheKey.getKey());

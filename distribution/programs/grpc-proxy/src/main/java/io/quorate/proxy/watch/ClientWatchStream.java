@@ -1,5 +1,6 @@
 package io.quorate.proxy.watch;
 
+import static java.util.Objects.requireNonNull;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -100,9 +101,9 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
 
     /** Acknowledges the pending creation, and assigns a watch ID unless the client chose one. */
     void onCreated(ResponseHeader header) {
-        ClientWatch watcher = pendingCreate;
-        pendingCreate = null;
-        if (watcher.id == 0) {
+        ClientWatch watcher = requireNonNull(pendingCreate);
+pendingCreate = null;
+if (watcher.id == 0) {
             while (watchers.containsKey(nextId)) {
                 nextId++;
             }

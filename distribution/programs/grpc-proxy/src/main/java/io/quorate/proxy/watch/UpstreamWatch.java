@@ -11,7 +11,8 @@ final class UpstreamWatch {
     final Set<ClientWatch> watchers = new LinkedHashSet<>();
 
     /** The upstream stream that carries this watch. */
-    UpstreamWatchStream stream;
+    @SuppressWarnings("NullAway.Init") // Set when the watch is added to a stream.
+UpstreamWatchStream stream;
 
     /** The watch ID assigned by the member; valid while the watch is established. */
     long id;

@@ -432,8 +432,8 @@ public final class WatchCoalescer implements AutoCloseable {
         if (sharedWatch == watch || !watch.established) {
             return;
         }
-        if (!hasSharedWatch(watch)) {
-            if (!watch.stream.isPaced()) {
+        if (sharedWatch == null || !sharedWatch.established) {
+if (!watch.stream.isPaced()) {
                 sharedWatches.put(watch.range, watch);
             }
         } else if (watch.nextRevision < sharedWatch.nextRevision) {

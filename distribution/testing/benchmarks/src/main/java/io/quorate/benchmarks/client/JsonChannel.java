@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.client;
 
+import static java.util.Objects.requireNonNull;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -95,7 +96,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
 
     private void send(
             MethodDescriptor<?, ?> method, byte[] message, ClientCall.Listener<byte[]> listener) {
-        byte[] body = REQUEST_CODECS.get(method).write(message, EMPTY, EMPTY);
+        byte[] body = requireNonNull(REQUEST_CODECS.get(method)).write(message, EMPTY, EMPTY);
         // KV gateway paths end in the lower-case method name.
         String head =
                 "POST /v3/kv/"
@@ -127,8 +128,12 @@ final class JsonChannel extends Channel implements AutoCloseable {
     /** A unary call. The methods in {@link Rpcs} use byte arrays for requests and responses. */
     private final class Call<Q, A> extends ClientCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
-        private Listener<byte[]> listener;
-        private byte[] message;
+        
+@SuppressWarnings("NullAway.Init") // Set by start().
+private Listener<byte[]> listener;
+
+@SuppressWarnings("NullAway.Init") // Set by sendMessage().
+private byte[] message;
 
         Call(MethodDescriptor<Q, A> method) {
             this.method = method;

@@ -49,7 +49,7 @@ public record LoadProfile(
         if (valueBytes != DEFAULT_VALUE_BYTES) {
             title.append(String.format(Locale.ROOT, ", values of %,d B", valueBytes));
         }
-        if (rate > 0) title.append(String.format(Locale.ROOT, ", %,d calls/s", rate));
+        if (rate > 0) title.append(String.format(Locale.ROOT, ", %,d requests/s", rate));
         return title.toString();
     }
 

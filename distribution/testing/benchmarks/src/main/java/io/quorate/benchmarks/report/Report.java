@@ -19,27 +19,27 @@ import java.util.Optional;
  */
 public final class Report {
     public enum Metric {
-        PER_SECOND("calls/s", true),
+        PER_SECOND("requests/s", true),
         MEBIBYTES_PER_SECOND("MiB/s", true),
         P50("p50 us", false),
         P99("p99 us", false),
         P99_CORRECTED("p99 us corrected", false),
         P999("p99.9 us", false),
         MAX("max us", false),
-        CPU("server CPU us/call", false),
+        CPU("server CPU us/request", false),
         CPU_UTILIZATION("CPU ms/s", false),
-        SLOW_REQUESTS("calls over 100 ms", false),
-        REJECTED("refused calls/s", false),
-        WATCHES("watches at the member", false),
+        SLOW_REQUESTS("requests over 100 ms", false),
+        REJECTED("rejected requests/s", false),
+        WATCHES("watches on the member", false),
         RSS("RSS MiB", false),
         PEAK_RSS("peak RSS MiB", false),
-        LOG_SYNCS("log fsyncs/call", false),
+        LOG_SYNCS("log fsyncs/request", false),
         COMMITS("state commits/s", false),
         MILLIS("ms", false),
-        FIRST_RESPONSE("ms to first answer", false),
-        CPU_MILLIS("CPU ms to first answer", false),
+        FIRST_RESPONSE("ms to first response", false),
+        CPU_MILLIS("CPU ms to first response", false),
         GAP("longest gap ms", false),
-        RELATIVE_THROUGHPUT("throughput to without", true);
+        RELATIVE_THROUGHPUT("relative throughput", true);
 
         private final String label;
         private final boolean higherIsBetter;
@@ -165,7 +165,7 @@ public final class Report {
         out.append("  \"rows\": [\n").append(String.join(",\n", lines)).append("\n  ],\n");
         if (!timeSeries.isEmpty()) {
             String joined = String.join(",\n", timeSeries.stream().map(Report::json).toList());
-            out.append("  \"courses\": [\n").append(joined).append("\n  ],\n");
+            out.append("  \"time_series\": [\n").append(joined).append("\n  ],\n");
         }
         lines.clear();
         curves.forEach((curve, latencies) -> lines.add(json(curve, latencies)));

@@ -1,5 +1,7 @@
 package io.quorate.benchmarks.report;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.quorate.api.common.JsonReader;
 
 import java.io.IOException;
@@ -91,7 +93,7 @@ public record ResultFile(
         List<Row> rows = list(file.get("rows")).stream().map(ResultFile::row).toList();
         List<Curve> curves = list(file.get("curves")).stream().map(ResultFile::curve).toList();
         List<TimeSeries> timeSeries =
-                list(file.getOrDefault("courses", List.of())).stream()
+                list(file.getOrDefault("time_series", List.of())).stream()
                         .map(ResultFile::parseTimeSeries)
                         .toList();
         return new ResultFile(name, metadata, rows, curves, timeSeries, Map.of());
@@ -103,9 +105,9 @@ public record ResultFile(
         object(row.get("values"))
                 .forEach((server, serverValues) -> values.put(server, numbers(serverValues)));
         return new Row(
-                (String) row.get("title"),
-                (String) row.get("setup"),
-                (String) row.get("metric"),
+                string(row.get("title")),
+                string(row.get("setup")),
+                string(row.get("metric")),
                 values,
                 numbers(row.getOrDefault("ratio", List.of())));
     }
@@ -118,9 +120,9 @@ public record ResultFile(
             points.add(new Point(pair.get(0), pair.get(1)));
         }
         return new Curve(
-                (String) curve.get("title"),
-                (String) curve.get("setup"),
-                (String) curve.get("server"),
+                string(curve.get("title")),
+                string(curve.get("setup")),
+                string(curve.get("server")),
                 points);
     }
 
@@ -132,7 +134,7 @@ public record ResultFile(
                         .map(values ->
                                 new Sample(values.get(0).intValue(), values.get(1), values.get(2)))
                         .toList();
-        return new TimeSeries((String) series.get("setup"), (String) series.get("server"), samples);
+        return new TimeSeries(string(series.get("setup")), string(series.get("server")), samples);
     }
 
     private static List<Double> numbers(Object json) {
@@ -140,12 +142,16 @@ public record ResultFile(
     }
 
     @SuppressWarnings("unchecked")
-    private static Map<String, Object> object(Object json) {
-        return (Map<String, Object>) json;
+    private static Map<String, Object> object(@Nullable Object json) {
+return (Map<String, Object>) requireNonNull(json);
     }
 
     @SuppressWarnings("unchecked")
-    private static List<Object> list(Object json) {
-        return (List<Object>) json;
-    }
+    private static List<Object> list(@Nullable Object json) {
+return (List<Object>) requireNonNull(json);
+}
+
+private static String string(@Nullable Object json) {
+return (String) requireNonNull(json);
+}
 }

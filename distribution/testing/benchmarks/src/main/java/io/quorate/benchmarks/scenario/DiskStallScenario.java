@@ -54,15 +54,15 @@ final class DiskStallScenario {
             String name = server.name();
             report.add(
                     name,
-                    "range, the disk stalls",
+                    "range with disk stalls",
                     profile.title(),
                     Report.Metric.PER_SECOND,
                     measurement.perSecond());
             report.addLatencies(
-                    name, "range, the disk stalls", profile.title(), measurement.latencies());
+                    name, "range with disk stalls", profile.title(), measurement.latencies());
             report.add(
-                    name, "range, the disk stalls", profile.title(), Report.Metric.GAP, gap / 1e6);
-            report.addLatencies(name, "put, the disk stalls", writerProfile.title(), putLatencies);
+                    name, "range with disk stalls", profile.title(), Report.Metric.GAP, gap / 1e6);
+            report.addLatencies(name, "put with disk stalls", writerProfile.title(), putLatencies);
             if (putLatencies.max() < STALL_MICROS * 1_000L) {
                 throw new IOException("no put to " + name + " was stalled; try --duration 30");
             }

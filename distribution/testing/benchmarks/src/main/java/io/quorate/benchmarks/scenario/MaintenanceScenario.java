@@ -86,11 +86,11 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
             long gap = loadDuring.longestGapNanos();
             double perSecond = latencies.count() * 1e9 / (System.nanoTime() - start);
             loadDuring.drain();
-            report.addLatencies(server.name(), "put in the " + name, title, latencies);
-            addGap(report, server.name(), "put in the " + name, title, gap);
+            report.addLatencies(server.name(), "put during the " + name, title, latencies);
+            addGap(report, server.name(), "put during the " + name, title, gap);
             report.add(
                     server.name(),
-                    "put in the " + name,
+                    "put during the " + name,
                     title,
                     Report.Metric.RELATIVE_THROUGHPUT,
                     perSecond / baseline.perSecond());

@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.scenario;
 
+import static java.util.Objects.requireNonNull;
 import io.quorate.benchmarks.process.DiskCounters;
 import io.quorate.benchmarks.process.ServerCluster;
 import io.quorate.benchmarks.report.Report;
@@ -70,7 +71,8 @@ record Measurement(
         } catch (TimeoutException expected) {
             // The time elapsed without a failure.
         } catch (ExecutionException e) {
-            throw new IOException("a request failed: " + e.getCause().getMessage(), e.getCause());
+            Throwable cause = requireNonNull(e.getCause());
+throw new IOException("a request failed: " + cause.getMessage(), cause);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

@@ -62,7 +62,7 @@ final class NoisyNeighbourScenario {
             double seconds = WINDOWS * options.duration().toSeconds();
             String name = server.name();
             for (var entry :
-                    Map.of("without", withoutNeighbour, "beside", withNeighbour).entrySet()) {
+                    Map.of("without", withoutNeighbour, "with", withNeighbour).entrySet()) {
                 String title = "put " + entry.getKey() + " a neighbour";
                 double rate = entry.getValue().count() / seconds;
                 report.add(name, title, profile.title(), Report.Metric.PER_SECOND, rate);
@@ -71,7 +71,7 @@ final class NoisyNeighbourScenario {
             double relativeThroughput = withNeighbour.count() / (double) withoutNeighbour.count();
             report.add(
                     name,
-                    "put beside a neighbour",
+                    "put with a neighbour",
                     profile.title(),
                     Report.Metric.RELATIVE_THROUGHPUT,
                     relativeThroughput);

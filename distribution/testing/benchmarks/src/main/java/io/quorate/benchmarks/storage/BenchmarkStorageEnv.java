@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.storage;
 
+import static java.util.Objects.requireNonNull;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.NioFileIo;
@@ -137,7 +138,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
     @Override
     public void reportFailure(StorageException failure) {
         if (!backgroundFailure.compareAndSet(null, failure)) {
-            backgroundFailure.get().addSuppressed(failure);
+            requireNonNull(backgroundFailure.get()).addSuppressed(failure);
         }
     }
 

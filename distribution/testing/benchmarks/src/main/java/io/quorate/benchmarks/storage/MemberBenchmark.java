@@ -79,7 +79,7 @@ public final class MemberBenchmark {
         try (ServerProcess server = start(directory);
                 GrpcConnections connections = new GrpcConnections(server.clientPort(), 1)) {
             Rpcs.call(connections.channelFor(0), Rpcs.RANGE, get(0));
-            results.addMillis("restart to first answer ms", start);
+            results.addMillis("restart to first response ms", start);
             results.addMebibytes("RSS after restart MiB", server.residentBytes());
         }
         return results;
@@ -176,7 +176,7 @@ public final class MemberBenchmark {
         } while (!compacted.isDone());
         compacted.join();
         results.addMillis("compaction ms", start);
-        results.addMicros("put in compaction", during);
+        results.addMicros("put during compaction", during);
         compact(connections).join();
     }
 

@@ -105,9 +105,9 @@ public final class RaftLogBenchmark {
             }
             results.add("batch " + batch + " p50 us", best / 1e3);
             if (ratios.isEmpty()) continue;
-            results.add("batch " + batch + " C floor p50 us", bestBaseline / 1e3);
-            results.add("batch " + batch + " floor/ours best", (double) bestBaseline / best);
-            results.add("batch " + batch + " floor/ours median", median(ratios));
+            results.add("batch " + batch + " C baseline p50 us", bestBaseline / 1e3);
+            results.add("batch " + batch + " baseline/Quorate best", (double) bestBaseline / best);
+            results.add("batch " + batch + " baseline/Quorate median", median(ratios));
         }
         for (int[] load : GROUP_COMMIT_CASES) {
             measureGroupCommit(storage, log, load[0], load[1], baseline, directory);
@@ -169,9 +169,9 @@ public final class RaftLogBenchmark {
         }
         String name = proposers + " x " + batch;
         results.add(name + " entries/s", median(rates));
-        results.add(name + " entries a force", median(entriesPerSync));
+        results.add(name + " entries/fsync", median(entriesPerSync));
         results.add(name + " share of time in write and fsync", median(ioFractions));
-        if (!ratios.isEmpty()) results.add(name + " floor/ours", median(ratios));
+        if (!ratios.isEmpty()) results.add(name + " baseline/Quorate", median(ratios));
     }
 
     private List<List<LogEntry>> batches(long from, int appends, int batch) {
@@ -212,11 +212,11 @@ public final class RaftLogBenchmark {
 
     private static Optional<Path> compileBaseline(Path directory)
             throws IOException, InterruptedException {
-        Path source = directory.resolve("fdatasync_floor.c");
-        try (var resource = RaftLogBenchmark.class.getResourceAsStream("fdatasync_floor.c")) {
+        Path source = directory.resolve("fdatasync_baseline.c");
+        try (var resource = RaftLogBenchmark.class.getResourceAsStream("fdatasync_baseline.c")) {
             Files.copy(resource, source);
         }
-        Path executable = directory.resolve("fdatasync_floor");
+        Path executable = directory.resolve("fdatasync_baseline");
         try {
             Process compiler =
                     new ProcessBuilder("cc", "-O2", "-o", executable.toString(), source.toString())
@@ -236,7 +236,7 @@ public final class RaftLogBenchmark {
         Process process =
                 new ProcessBuilder(
                                 executable.toString(),
-                                directory.resolve("floor").toString(),
+                                directory.resolve("baseline").toString(),
                                 Integer.toString(bytes),
                                 Integer.toString(APPENDS_PER_ROUND))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)

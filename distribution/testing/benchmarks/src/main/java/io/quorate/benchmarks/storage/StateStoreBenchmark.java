@@ -201,11 +201,11 @@ public final class StateStoreBenchmark {
         }
         store.commit(new WriteBatch(), new LogPosition(applied, 1), Durability.SYNC).join();
         results.addRate("compaction rows/s", deleted, start);
-        results.addMicros("commit in compaction", latencies);
+        results.addMicros("commit during compaction", latencies);
         reader.stop = true;
         join(thread);
-        results.addRate("get in compaction/s", reader.latencies.count(), start);
-        results.addMicros("get in compaction", reader.latencies);
+        results.addRate("get during compaction/s", reader.latencies.count(), start);
+        results.addMicros("get during compaction", reader.latencies);
     }
 
     private static void join(Thread thread) {

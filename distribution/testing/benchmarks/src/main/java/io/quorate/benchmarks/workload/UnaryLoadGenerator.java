@@ -1,5 +1,7 @@
 package io.quorate.benchmarks.workload;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
@@ -160,10 +162,10 @@ public final class UnaryLoadGenerator implements LoadGenerator {
             Histogram serviceTimes = new Histogram();
             for (ConnectionStats stats : connectionStats) {
                 synchronized (stats) {
-                    serviceTimes.add(stats.serviceTimes);
+                    serviceTimes.add(requireNonNull(stats.serviceTimes));
                 }
             }
-            details.put(title + ", from sending", serviceTimes);
+            details.put(title + ", service time", serviceTimes);
         }
         return details;
     }
@@ -218,7 +220,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
      */
     private static final class ConnectionStats {
         private final Histogram latencies = new Histogram();
-        private final Histogram serviceTimes; // null in a closed loop
+        private final @Nullable Histogram serviceTimes; // null in a closed loop
         private long longestGapNanos;
 
         ConnectionStats(boolean openLoop) {
@@ -285,7 +287,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
                     stats.latencies.record(now - sentNanos);
                 } else {
                     stats.latencies.record(Math.max(0, now - dueNanos));
-                    stats.serviceTimes.record(now - sentNanos);
+                    requireNonNull(stats.serviceTimes).record(now - sentNanos);
                 }
             }
             if (measuredCount.incrementAndGet() == requestLimit) limitReached.complete(null);

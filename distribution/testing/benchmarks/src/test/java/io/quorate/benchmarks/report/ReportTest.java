@@ -34,7 +34,7 @@ final class ReportTest {
         Report report = new Report(List.of("ours", "etcd"));
         report.add("ours", "range", "", Report.Metric.LOG_SYNCS, 1);
         report.add("etcd", "range", "", Report.Metric.LOG_SYNCS, 0);
-        assertTrue(report.table().contains("log fsyncs/call"));
+        assertTrue(report.table().contains("log fsyncs/request"));
         assertTrue(!report.json(Map.of()).contains("ratio"), report.json(Map.of()));
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.check;
 
+import static java.util.Objects.requireNonNull;
 import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.ClusterGrpc;
@@ -106,7 +107,6 @@ final class MigrationCheck {
                 if (status.getHeader().getMemberId() == member.getID()) {
                     println(
                             "%s: version %s, database size %d bytes"
-                                    .formatted(name, status.getVersion(), status.getDbSize())
                                     .formatted(name, status.getVersion(), status.getDbSize()));
                     return Optional.of(new MemberStatus(name, endpoint, status));
                 }
@@ -130,7 +130,6 @@ final class MigrationCheck {
         }
         return Optional.of(
                 "Quorate cannot connect to peer URL %s; change it to http://HOST:PORT or https://HOST:PORT with etcdctl member update and in the member's flags"
-                        .formatted(url)
                         .formatted(url));
     }
 
@@ -167,10 +166,11 @@ final class MigrationCheck {
             }
             String minor = version.group(1);
             minorVersions.add(minor);
-            if (Integer.parseInt(version.group(2)) < MIN_PATCH_BY_MINOR.get(minor)) {
+            int minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
+if (Integer.parseInt(version.group(2)) < minPatch) {
                 problems.add(
                         "%s, which applies some transactions differently; upgrade it to %s.%d or later"
-                                .formatted(description, minor, MIN_PATCH_BY_MINOR.get(minor)));
+                                .formatted(description, minor, minPatch));
             }
         }
         if (minorVersions.size() > 1) {
@@ -234,7 +234,6 @@ final class MigrationCheck {
         } else {
             problems.add(
                     "hash mismatch at revision %d: %s; remove the member whose hash differs"
-                            .formatted(revision, hashes)
                             .formatted(revision, hashes));
         }
         return true;

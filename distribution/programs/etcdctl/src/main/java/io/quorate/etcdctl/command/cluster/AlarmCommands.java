@@ -43,13 +43,6 @@ public final class AlarmCommands {
         return cluster.read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
     }
 
-    /** Returns the name of the alarm's type or, as Go does, the number of an unknown type. */
-    public static String typeName(AlarmMember alarm) {
-        return alarm.getAlarm() == AlarmType.UNRECOGNIZED
-                ? Integer.toString(alarm.getAlarmValue())
-                : alarm.getAlarm().name();
-    }
-
     /** Disarms each active alarm with its own request and merges the responses. */
     private static void disarm(Invocation invocation) {
         requireNoArguments(invocation);

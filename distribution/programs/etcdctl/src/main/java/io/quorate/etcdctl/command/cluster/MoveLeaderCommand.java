@@ -30,7 +30,7 @@ public final class MoveLeaderCommand {
         try {
             target = GoFormat.parseUint(invocation.arguments().getFirst(), 16);
         } catch (InvalidValueException e) {
-            throw ExitException.badArguments(e.getMessage());
+            throw ExitException.badArguments(String.valueOf(e.getMessage()));
         }
         CommandContext context = CommandContext.create(invocation);
         for (String endpoint : context.endpoints()) {

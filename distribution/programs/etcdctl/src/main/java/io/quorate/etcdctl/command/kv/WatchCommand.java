@@ -81,7 +81,7 @@ public final class WatchCommand {
             new WatchCommand(context, cluster, invocation.environment())
                     .print(spec, spec.request());
         } catch (InvalidWatchException e) {
-            throw ExitException.badArguments(e.getMessage());
+throw ExitException.badArguments(String.valueOf(e.getMessage()));
         }
         throw new ExitException(ExitException.INTERRUPTED, "watch is canceled by the server");
     }
@@ -205,7 +205,7 @@ public final class WatchCommand {
     }
 
     private void printCanceled(WatchCanceledException e) {
-        printCanceled(e.getMessage());
+        printCanceled(String.valueOf(e.getMessage()));
         context.printer().watch(withoutInternalFields(e.response()));
         context.terminal().flush();
     }

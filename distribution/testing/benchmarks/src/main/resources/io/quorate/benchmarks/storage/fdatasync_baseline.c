@@ -1,5 +1,5 @@
 /* Measures the lower bound set by the disk and the kernel: sequential pwrite and fdatasync on a zero-filled file.
-   usage: fdatasync_floor FILE BYTES COUNT      prints the time of each pair in nanoseconds */
+   usage: fdatasync_baseline FILE BYTES COUNT      prints the time of each pair in nanoseconds */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdio.h>
