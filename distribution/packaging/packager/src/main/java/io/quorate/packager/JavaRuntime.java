@@ -1,6 +1,7 @@
 package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;

@@ -19,7 +19,9 @@ import java.util.function.Predicate;
  * Removes modules from {@code lib}, together with the libraries that only they need. Dependencies
  * come from Maven's graph in the SBOM, because automatic modules declare none.
  *
- * <p>A module is named by its artifact ID without {@code quorate-}, with the first remaining dash replaced by a slash. That is usually its top-level and its innermost source directory: {@code engine/v2} for the v2 service.
+ * <p>A module is named by its artifact ID without {@code quorate-}, with the first remaining dash
+ * replaced by a slash. That is usually its top-level and its innermost source directory: {@code
+ * engine/v2} for the v2 service.
  */
 final class ModuleRemover {
     private static final String ARTIFACT_PREFIX = "quorate-";

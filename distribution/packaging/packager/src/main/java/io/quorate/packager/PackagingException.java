@@ -1,6 +1,7 @@
 package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.ClosestMatch;
 
 import java.util.Collection;

@@ -1,6 +1,7 @@
 package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.cli.system.DistributionConfig;
 
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,7 @@
 package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -52,11 +53,11 @@ record SbomComponent(Map<String, Object> fields) {
 
     String version() {
         return requiredField("version");
-}
+    }
 
-private String requiredField(String field) {
-return (String) requireNonNull(fields.get(field), field);
-}
+    private String requiredField(String field) {
+        return (String) requireNonNull(fields.get(field), field);
+    }
 
     /** Returns the jar's file name by Maven's convention. */
     String jarName() {

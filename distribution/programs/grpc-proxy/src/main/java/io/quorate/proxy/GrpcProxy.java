@@ -182,7 +182,8 @@ public final class GrpcProxy implements AutoCloseable {
                         false,
                         web -> {
                             web.maxTcpConnections(maxConnections);
-                            grpcEndpoint = GrpcEndpoint.install(
+                            grpcEndpoint =
+                                    GrpcEndpoint.install(
                                             web,
                                             definitions,
                                             listenerConfig.connections(),

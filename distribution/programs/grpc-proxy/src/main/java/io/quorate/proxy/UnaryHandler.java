@@ -1,7 +1,7 @@
 package io.quorate.proxy;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -10,6 +10,8 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.UnaryCall;
+
+import org.jspecify.annotations.Nullable;
 
 /** Serves a unary method by blocking the call's thread on a {@link UnaryCall}. */
 record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byte[]> {

@@ -1,7 +1,7 @@
 package io.quorate.proxy;
 
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;

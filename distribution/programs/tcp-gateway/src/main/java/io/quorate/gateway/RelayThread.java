@@ -104,12 +104,12 @@ final class RelayThread implements AutoCloseable {
         private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
         private final SocketChannel channel;
-        
-@SuppressWarnings("NullAway.Init") // Set when the pair is created.
-private Side peer;
 
-@SuppressWarnings("NullAway.Init") // Set by register().
-private SelectionKey key;
+        @SuppressWarnings("NullAway.Init") // Set when the pair is created.
+        private Side peer;
+
+        @SuppressWarnings("NullAway.Init") // Set by register().
+        private SelectionKey key;
 
         /** Data not yet written to this connection. */
         private ByteBuffer unwritten = EMPTY;

@@ -1,6 +1,7 @@
 package io.quorate.cli.flag;
 
 import static java.util.Objects.requireNonNull;
+
 /**
  * Thrown for an invalid command line, such as an unknown flag or a missing or invalid flag value.
  */

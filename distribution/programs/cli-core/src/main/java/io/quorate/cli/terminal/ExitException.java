@@ -1,6 +1,7 @@
 package io.quorate.cli.terminal;
 
 import static java.util.Objects.requireNonNull;
+
 /**
  * Terminates a command with an exit code. A non-empty message is printed to standard error as
  * {@code Error: MESSAGE}.

@@ -59,6 +59,7 @@ final class ConnectionHints {
                             "";
                 };
         // The names in a server's certificate are untrusted input.
-        return ByteStrings.encodeUtf8(String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?") + flags);
+        return ByteStrings.encodeUtf8(
+                String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?") + flags);
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.connection;
 
 import static java.util.Objects.requireNonNull;
+
 import io.grpc.Status;
 
 /** Thrown when an RPC fails. The message is the one that etcd's Go client would return. */

@@ -36,7 +36,6 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.cli.terminal.Terminal;
-
 import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.quorate.etcdctl.printer;
 
-import io.quorate.api.proto.AlarmType;
-import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.ByteStrings;
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberListResponse;
 import io.quorate.api.proto.StatusResponse;

@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.util;
 
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.CallerEnvironment;
 import io.quorate.api.common.GoFormat;
@@ -21,14 +22,13 @@ public final class ChildProcess {
 
         ExecException(String message) {
             super(message, null, false, false);
-}
+        }
 
-    /** Returns the message, which is never null. */
-    @Override
-    public String getMessage() {
-        return requireNonNull(super.getMessage());
-    }
-
+        /** Returns the message, which is never null. */
+        @Override
+        public String getMessage() {
+            return requireNonNull(super.getMessage());
+        }
     }
 
     /**

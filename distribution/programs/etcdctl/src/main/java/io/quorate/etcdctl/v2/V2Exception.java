@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.v2;
 
 import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 
 /** Thrown when a v2 request fails or is rejected. The message is that of etcd's Go client. */

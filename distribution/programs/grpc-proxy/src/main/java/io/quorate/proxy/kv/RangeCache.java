@@ -1,6 +1,7 @@
 package io.quorate.proxy.kv;
 
 import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.Counter;

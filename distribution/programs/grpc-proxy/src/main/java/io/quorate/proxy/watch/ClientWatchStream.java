@@ -1,6 +1,7 @@
 package io.quorate.proxy.watch;
 
 import static java.util.Objects.requireNonNull;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -102,8 +103,8 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     /** Acknowledges the pending creation, and assigns a watch ID unless the client chose one. */
     void onCreated(ResponseHeader header) {
         ClientWatch watcher = requireNonNull(pendingCreate);
-pendingCreate = null;
-if (watcher.id == 0) {
+        pendingCreate = null;
+        if (watcher.id == 0) {
             while (watchers.containsKey(nextId)) {
                 nextId++;
             }

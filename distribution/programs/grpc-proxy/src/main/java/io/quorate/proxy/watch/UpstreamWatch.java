@@ -12,7 +12,7 @@ final class UpstreamWatch {
 
     /** The upstream stream that carries this watch. */
     @SuppressWarnings("NullAway.Init") // Set when the watch is added to a stream.
-UpstreamWatchStream stream;
+    UpstreamWatchStream stream;
 
     /** The watch ID assigned by the member; valid while the watch is established. */
     long id;

@@ -433,7 +433,7 @@ public final class WatchCoalescer implements AutoCloseable {
             return;
         }
         if (sharedWatch == null || !sharedWatch.established) {
-if (!watch.stream.isPaced()) {
+            if (!watch.stream.isPaced()) {
                 sharedWatches.put(watch.range, watch);
             }
         } else if (watch.nextRevision < sharedWatch.nextRevision) {

@@ -26,7 +26,7 @@ public final class Http1Connection {
      * Listener of the request in flight. The sender sets it before the reader can see a response.
      */
     @SuppressWarnings("NullAway.Init")
-private volatile ClientCall.Listener<byte[]> listener;
+    private volatile ClientCall.Listener<byte[]> listener;
 
     // The partial response. Confined to the reader thread.
     private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];

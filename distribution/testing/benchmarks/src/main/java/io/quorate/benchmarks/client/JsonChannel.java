@@ -1,6 +1,7 @@
 package io.quorate.benchmarks.client;
 
 import static java.util.Objects.requireNonNull;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -128,12 +129,12 @@ final class JsonChannel extends Channel implements AutoCloseable {
     /** A unary call. The methods in {@link Rpcs} use byte arrays for requests and responses. */
     private final class Call<Q, A> extends ClientCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
-        
-@SuppressWarnings("NullAway.Init") // Set by start().
-private Listener<byte[]> listener;
 
-@SuppressWarnings("NullAway.Init") // Set by sendMessage().
-private byte[] message;
+        @SuppressWarnings("NullAway.Init") // Set by start().
+        private Listener<byte[]> listener;
+
+        @SuppressWarnings("NullAway.Init") // Set by sendMessage().
+        private byte[] message;
 
         Call(MethodDescriptor<Q, A> method) {
             this.method = method;

@@ -1,8 +1,10 @@
 package io.quorate.benchmarks.report;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.JsonReader;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -143,15 +145,15 @@ public record ResultFile(
 
     @SuppressWarnings("unchecked")
     private static Map<String, Object> object(@Nullable Object json) {
-return (Map<String, Object>) requireNonNull(json);
+        return (Map<String, Object>) requireNonNull(json);
     }
 
     @SuppressWarnings("unchecked")
     private static List<Object> list(@Nullable Object json) {
-return (List<Object>) requireNonNull(json);
-}
+        return (List<Object>) requireNonNull(json);
+    }
 
-private static String string(@Nullable Object json) {
-return (String) requireNonNull(json);
-}
+    private static String string(@Nullable Object json) {
+        return (String) requireNonNull(json);
+    }
 }

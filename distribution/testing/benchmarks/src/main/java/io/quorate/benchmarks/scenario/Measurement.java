@@ -1,6 +1,7 @@
 package io.quorate.benchmarks.scenario;
 
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.benchmarks.process.DiskCounters;
 import io.quorate.benchmarks.process.ServerCluster;
 import io.quorate.benchmarks.report.Report;
@@ -72,7 +73,7 @@ record Measurement(
             // The time elapsed without a failure.
         } catch (ExecutionException e) {
             Throwable cause = requireNonNull(e.getCause());
-throw new IOException("a request failed: " + cause.getMessage(), cause);
+            throw new IOException("a request failed: " + cause.getMessage(), cause);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

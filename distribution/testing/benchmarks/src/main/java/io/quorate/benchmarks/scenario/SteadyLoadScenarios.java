@@ -91,7 +91,8 @@ final class SteadyLoadScenarios {
             Sleep.millis(options.duration().toMillis());
             load.stop();
             String title = title(options, options.profile());
-            addSlowRequests(report, server, "requests since the first stop", title, load, firstStop);
+            addSlowRequests(
+                    report, server, "requests since the first stop", title, load, firstStop);
             addSlowRequests(
                     report, server, "requests after the last start", title, load, allRestarted);
             report.addTimeSeries(server.name(), "rolling restart, " + title, load.puts.samples());
@@ -153,11 +154,16 @@ final class SteadyLoadScenarios {
                                 () -> MaintenanceScenario.COMPACTION.run(leader));
                 Sleep.until(measureStartNanos + 3 * thirdOfDuration);
                 load.stop();
-                Span all = new Span("the whole run", (int) options.warmUp().toSeconds(), Integer.MAX_VALUE);
+                Span all =
+                        new Span(
+                                "the whole run",
+                                (int) options.warmUp().toSeconds(),
+                                Integer.MAX_VALUE);
                 for (Span span : List.of(all, snapshot, compaction)) {
                     Histogram latencies = load.puts.between(span.first, span.end);
                     latencies.add(load.reads.between(span.first, span.end));
-                    report.addQuantiles(server.name(), "requests during " + span.name, title, latencies);
+                    report.addQuantiles(
+                            server.name(), "requests during " + span.name, title, latencies);
                 }
                 report.addTimeSeries(server.name(), title, load.puts.samples());
             }

@@ -1,6 +1,7 @@
 package io.quorate.benchmarks.storage;
 
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.NioFileIo;

@@ -1,7 +1,7 @@
 package io.quorate.benchmarks.workload;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
@@ -12,6 +12,8 @@ import io.quorate.benchmarks.client.LoadProfile;
 import io.quorate.benchmarks.timing.Histogram;
 import io.quorate.benchmarks.timing.OpenLoopSchedule;
 import io.quorate.benchmarks.timing.Sleep;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.command.check;
 
 import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.ClusterGrpc;
@@ -167,7 +168,7 @@ final class MigrationCheck {
             String minor = version.group(1);
             minorVersions.add(minor);
             int minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
-if (Integer.parseInt(version.group(2)) < minPatch) {
+            if (Integer.parseInt(version.group(2)) < minPatch) {
                 problems.add(
                         "%s, which applies some transactions differently; upgrade it to %s.%d or later"
                                 .formatted(description, minor, minPatch));

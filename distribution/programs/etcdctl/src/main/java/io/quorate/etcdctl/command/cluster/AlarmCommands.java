@@ -3,7 +3,6 @@ package io.quorate.etcdctl.command.cluster;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmResponse;
-import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;

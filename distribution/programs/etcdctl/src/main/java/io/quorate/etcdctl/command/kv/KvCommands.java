@@ -140,7 +140,7 @@ public final class KvCommands {
         try {
             revision = GoFormat.parseInt(invocation.arguments().getFirst(), 10);
         } catch (InvalidValueException e) {
-throw new ExitException(ExitException.ERROR, String.valueOf(e.getMessage()));
+            throw new ExitException(ExitException.ERROR, String.valueOf(e.getMessage()));
         }
         CompactionRequest request =
                 CompactionRequest.newBuilder()

@@ -81,7 +81,7 @@ public final class WatchCommand {
             new WatchCommand(context, cluster, invocation.environment())
                     .print(spec, spec.request());
         } catch (InvalidWatchException e) {
-throw ExitException.badArguments(String.valueOf(e.getMessage()));
+            throw ExitException.badArguments(String.valueOf(e.getMessage()));
         }
         throw new ExitException(ExitException.INTERRUPTED, "watch is canceled by the server");
     }

@@ -181,7 +181,7 @@ public final class MakeMirrorCommand {
                 applyEvents(response.get());
             }
         } catch (WatchCanceledException e) {
-throw new ExitException(ExitException.ERROR, String.valueOf(e.getMessage()));
+            throw new ExitException(ExitException.ERROR, String.valueOf(e.getMessage()));
         } catch (StatusRuntimeException e) {
             throw new RpcException(e.getStatus());
         }
