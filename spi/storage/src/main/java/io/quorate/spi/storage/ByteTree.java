@@ -34,10 +34,10 @@ public final class ByteTree<V> {
 
     private static final ByteTree<?> EMPTY = new ByteTree<>(null, 0);
 
-    private final Node<V> root; // null if the tree is empty
+    private final @Nullable Node<V> root; // null if the tree is empty
     private final long size;
 
-    private ByteTree(Node<V> root, long size) {
+    private ByteTree(@Nullable Node<V> root, long size) {
         this.root = root;
         this.size = size;
     }
@@ -54,7 +54,7 @@ public final class ByteTree<V> {
     }
 
     /** Returns the value of {@code key}, or null if the key is absent. */
-    public V get(byte[] key) {
+    public @Nullable V get(byte[] key) {
         return find(root, key);
     }
 
@@ -64,11 +64,12 @@ public final class ByteTree<V> {
     }
 
     /** Returns an iterator over the keys in [from, toExclusive). A null bound means unbounded. */
-    public RangeIterator<V> iterator(byte[] from, byte[] toExclusive, boolean descending) {
+    public RangeIterator<V> iterator(
+            byte @Nullable [] from, byte @Nullable [] toExclusive, boolean descending) {
         return new RangeIterator<>(root, from, toExclusive, descending);
     }
 
-    private static <V> V find(@Nullable Node<V> node, byte[] key) {
+    private static <V> @Nullable V find(@Nullable Node<V> node, byte[] key) {
         while (node != null) {
             switch (node) {
                 case Branch<V> branch -> node = branch.child(branch.childFor(key));
@@ -96,14 +97,14 @@ public final class ByteTree<V> {
             size = from.size;
         }
 
-        public V get(byte[] key) {
+        public @Nullable V get(byte[] key) {
             return find(root, key);
         }
 
         /**
          * Sets the value of {@code key} and returns the previous value, or null if there was none.
          */
-        public V put(byte[] key, V value) {
+        public @Nullable V put(byte[] key, V value) {
             previousValue = null;
             if (root == null) root = new Leaf<>(owner);
             root = put(root, key, value);
@@ -116,7 +117,7 @@ public final class ByteTree<V> {
         }
 
         /** Removes {@code key} and returns its value, or null if it was absent. */
-        public V remove(byte[] key) {
+        public @Nullable V remove(byte[] key) {
             previousValue = null;
             if (root == null) return null;
             root = remove(root, key);
@@ -242,7 +243,10 @@ public final class ByteTree<V> {
         private @Nullable V value;
 
         private RangeIterator(
-                @Nullable Node<V> root, byte[] from, byte[] toExclusive, boolean descending) {
+                @Nullable Node<V> root,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             this.descending = descending;
             this.endKey = descending ? from : toExclusive;
             if (root != null) seek(root, descending ? toExclusive : from);
@@ -271,10 +275,14 @@ public final class ByteTree<V> {
             return false;
         }
 
+        /** Returns the current key. Valid only after {@link #next} has returned true. */
+        @SuppressWarnings("NullAway") // non-null while positioned
         public byte[] key() {
             return key;
         }
 
+        /** Returns the current value. Valid only after {@link #next} has returned true. */
+        @SuppressWarnings("NullAway") // non-null while positioned
         public V value() {
             return value;
         }

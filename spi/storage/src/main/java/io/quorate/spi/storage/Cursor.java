@@ -17,10 +17,16 @@ public interface Cursor extends AutoCloseable {
      */
     boolean next();
 
-    /** Returns the current key. The caller must not modify the array. */
+    /**
+     * Returns the current key, after {@link #next} has returned true. The caller must not modify
+     * the array.
+     */
     byte[] key();
 
-    /** Returns the current value. The caller must not modify the array. */
+    /**
+     * Returns the current value, after {@link #next} has returned true. The caller must not modify
+     * the array.
+     */
     byte[] value();
 
     /**

@@ -2,6 +2,8 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -67,7 +69,7 @@ public interface FileIo {
     final class DiskFullException extends IOException {
         private static final long serialVersionUID = 1;
 
-        public DiskFullException(String message, Throwable cause) {
+        public DiskFullException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }

@@ -1,5 +1,7 @@
 package io.quorate.spi.storage;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -119,7 +121,7 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
      * Parses leniently and returns null on failure. The caller validates the result by comparing
      * its {@link #serialize()} with the input.
      */
-    private static FormatMarker parse(String text) {
+    private static @Nullable FormatMarker parse(String text) {
         String[] lines = text.split("\n", -1);
         if (lines.length != 5 || !lines[0].startsWith("plugin=")) return null;
         try {

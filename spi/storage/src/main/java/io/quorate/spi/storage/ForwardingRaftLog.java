@@ -22,7 +22,7 @@ public abstract class ForwardingRaftLog implements RaftLog {
     }
 
     @Override
-    public LogIdentity identity() {
+    public @Nullable LogIdentity identity() {
         return delegate.identity();
     }
 

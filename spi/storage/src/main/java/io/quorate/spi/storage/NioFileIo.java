@@ -149,7 +149,7 @@ public final class NioFileIo implements FileIo {
                 message.contains("no space left")
                         || message.contains("quota exceeded")
                         || message.contains("not enough space");
-        return full ? new DiskFullException(e.getMessage(), e) : e;
+        return full ? new DiskFullException(String.valueOf(e.getMessage()), e) : e;
     }
 
     /**
@@ -211,7 +211,7 @@ public final class NioFileIo implements FileIo {
             long apply(FileChannel channel) throws IOException;
         }
 
-        private synchronized void reopen(FileChannel closedChannel) throws IOException {
+        private synchronized void reopen(@Nullable FileChannel closedChannel) throws IOException {
             if (closed) throw new ClosedChannelException();
             if (reader == closedChannel) reader = FileChannel.open(path, StandardOpenOption.READ);
         }

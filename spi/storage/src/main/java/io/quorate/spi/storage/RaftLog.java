@@ -37,7 +37,7 @@ public interface RaftLog extends AutoCloseable {
      * Returns the identity passed to {@link #initialize}, or null if the log has not been
      * initialized. A log whose initialization was cut short by a crash also returns null.
      */
-    LogIdentity identity();
+    @Nullable LogIdentity identity();
 
     /**
      * Stores the identity of a new log. The identity is durable on return.

@@ -2,6 +2,8 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A consistent, read-only snapshot of a {@link StateStore} as of one commit. Thread-safe. A view
  * must be closed, and may be closed from any thread.
@@ -18,7 +20,7 @@ public interface ReadView extends AutoCloseable {
      * @throws StorageException.ClosedException if the view is closed
      * @throws StorageException.CorruptionException if stored data is corrupt
      */
-    byte[] get(Keyspace keyspace, byte[] key);
+    byte @Nullable [] get(Keyspace keyspace, byte[] key);
 
     /**
      * Returns a cursor over the keys in [from, toExclusive), in unsigned lexicographic order. The
@@ -29,7 +31,11 @@ public interface ReadView extends AutoCloseable {
      * @param toExclusive the exclusive upper bound, or null for none
      * @param descending whether to iterate from the highest key to the lowest
      */
-    Cursor cursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending);
+    Cursor cursor(
+            Keyspace keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive,
+            boolean descending);
 
     /** Releases the view and invalidates its cursors. Idempotent. */
     @Override

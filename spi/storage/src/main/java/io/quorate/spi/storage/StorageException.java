@@ -2,6 +2,8 @@ package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Stable;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 
 /** The base class of all storage failures. The subclass determines how the engine reacts. */
@@ -9,7 +11,7 @@ import java.io.IOException;
 public abstract sealed class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private StorageException(String message, Throwable cause) {
+    private StorageException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 
@@ -38,7 +40,7 @@ public abstract sealed class StorageException extends RuntimeException {
     public static final class NoSpaceException extends StorageException {
         private static final long serialVersionUID = 1;
 
-        public NoSpaceException(String message, Throwable cause) {
+        public NoSpaceException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }
@@ -51,7 +53,7 @@ public abstract sealed class StorageException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         /** Creates an exception whose message should name the file and the offset. */
-        public CorruptionException(String message, Throwable cause) {
+        public CorruptionException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }
@@ -63,7 +65,7 @@ public abstract sealed class StorageException extends RuntimeException {
     public static final class FatalException extends StorageException {
         private static final long serialVersionUID = 1;
 
-        public FatalException(String message, Throwable cause) {
+        public FatalException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }
