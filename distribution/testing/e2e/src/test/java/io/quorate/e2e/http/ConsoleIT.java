@@ -487,7 +487,7 @@ final class ConsoleIT {
                 .awaitText("m2 is now the leader");
         browser.click("Close").click("Cluster").awaitText("m2 leader");
         second.kill();
-        browser.awaitText("m2 does not answer")
+        browser.awaitText("m2 is unreachable")
                 .awaitText("This member has no leader")
                 .screenshot("trouble");
         open("keys=/jobs/0100").awaitText(".value", "vvv");
