@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * One cluster member: drives Raft over the storage and transport SPIs and applies committed
  * entries.
  */
+@NullMarked
 module io.quorate.engine.node {
     requires static transitive org.jspecify;
     requires transitive com.google.protobuf;

@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * The Raft algorithm: takes messages and ticks and returns {@code Ready}. It uses no I/O, clocks or
  * threads.
  */
+@NullMarked
 module io.quorate.engine.raft {
     requires static transitive org.jspecify;
 

@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * Code shared by the socket-based peer transports: listeners, TLS, send queues and the framed
  * protocol.
  */
+@NullMarked
 module io.quorate.transport.common {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.common;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** An optional peer transport plugin that uses the topics of a Hazelcast cluster. */
+@NullMarked
 module io.quorate.transport.hazelcast {
     requires static transitive org.jspecify;
     requires com.hazelcast.core;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** A peer transport over HTTP/2, using the same implementation as the client port. */
+@NullMarked
 module io.quorate.transport.http {
     requires static transitive org.jspecify;
     requires io.quorate.api.http;

@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * A peer transport that speaks etcd's peer protocol, so that etcd and Quorate members can form one
  * cluster.
  */
+@NullMarked
 module io.quorate.transport.rafthttp {
     requires static transitive org.jspecify;
     requires com.google.protobuf;

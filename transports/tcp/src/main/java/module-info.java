@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** A peer transport that sends checksummed frames over TCP or Unix domain sockets. */
+@NullMarked
 module io.quorate.transport.tcp {
     requires static transitive org.jspecify;
     requires io.quorate.spi.transport;

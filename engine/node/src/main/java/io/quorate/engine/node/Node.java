@@ -61,10 +61,17 @@ public final class Node implements AutoCloseable {
     private final PeriodicTasks periodicTasks;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean transferLeadershipOnClose = true;
+
     // Assigned by run(), before the node is published.
+    @SuppressWarnings("NullAway.Init")
     private Workers.Worker applyWorker;
+
+    @SuppressWarnings("NullAway.Init")
     private Workers.Worker raftWorker;
+
+    @SuppressWarnings("NullAway.Init")
     private Workers.Worker lessorWorker;
+
     private Optional<ElectionTickAdvance> tickAdvance = Optional.empty();
 
     /**
@@ -131,7 +138,8 @@ public final class Node implements AutoCloseable {
         this.components =
                 new NodeComponents(
                         config, cluster, log, store, registry, listener, runtime, this::halt);
-        components.metrics.observe(this);
+        NodeGauges.register(registry, this);
+        components.metrics.reloadStateGauges(memberId(), state());
         this.ticks = runtime.ticker().start(config.tick(), this::tick);
         this.periodicTasks = components.startPeriodicTasks();
     }

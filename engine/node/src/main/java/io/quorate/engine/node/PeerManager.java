@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
@@ -173,7 +174,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
     synchronized void tick() {
         if (++ticks % STALE_URL_TICKS != 0) return;
         announced.forEach((id, peer) -> {
-            if (isConnected(id) || known.get(id).urls().containsAll(peer.urls())) return;
+            if (isConnected(id) || requireNonNull(known.get(id)).urls().containsAll(peer.urls())) {
+                return;
+            }
             var urls = new LinkedHashSet<>(recorded.getOrDefault(id, peer).urls());
             urls.addAll(peer.urls());
             put(new Peer(id, List.copyOf(urls)));
@@ -229,7 +232,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     @Override
     public void sendSnapshot(Message message, ReadView view) {
         long to = message.to();
-        LOG.log(INFO, "sending database snapshot", logFields(to, message.snapshot()));
+        LOG.log(INFO, "sending database snapshot", logFields(to, message.requireSnapshot()));
         SnapshotMetrics.Transfer transfer = metrics.sending(to);
         long start = nanoTime.getAsLong();
         transport
@@ -237,9 +240,12 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 .whenComplete((done, thrown) -> {
                     transfer.end(thrown == null, nanoTime.getAsLong() - start);
                     if (thrown == null) {
-                        LOG.log(INFO, "sent database snapshot", logFields(to, message.snapshot()));
+                        LOG.log(
+                                INFO,
+                                "sent database snapshot",
+                                logFields(to, message.requireSnapshot()));
                     } else {
-                        var fields = logFields(to, message.snapshot());
+                        var fields = logFields(to, message.requireSnapshot());
                         fields.put("error", String.valueOf(thrown.getMessage()));
                         LOG.log(WARNING, "failed to send database snapshot", fields);
                     }
@@ -377,7 +383,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             try {
                 receiveSnapshot(from, header, body).join();
             } catch (CompletionException e) {
-                throw new IOException(String.valueOf(e.getCause().getMessage()), e);
+                throw new IOException(String.valueOf(requireNonNull(e.getCause()).getMessage()), e);
             }
         }
 
@@ -429,20 +435,24 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
         private CompletableFuture<Void> receive(long from, Message message, InputStream body)
                 throws IOException {
-            LOG.log(INFO, "receiving database snapshot", logFields(from, message.snapshot()));
+            LOG.log(
+                    INFO,
+                    "receiving database snapshot",
+                    logFields(from, message.requireSnapshot()));
             LogPosition position =
-                    new LogPosition(message.snapshot().index(), message.snapshot().term());
+                    new LogPosition(
+                            message.requireSnapshot().index(), message.requireSnapshot().term());
             SnapshotInstaller installer = state.beginInstall(position);
             boolean staged = false;
             try {
-                format.read(message.snapshot(), body, installer);
+                format.read(message.requireSnapshot(), body, installer);
                 installer.prepare();
                 disk.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
                 staged = true;
             } catch (IOException
                     | StorageException.IncompatibleFormatException
                     | StorageException.CorruptionException e) {
-                var fields = logFields(from, message.snapshot());
+                var fields = logFields(from, message.requireSnapshot());
                 fields.put("error", String.valueOf(e.getMessage()));
                 LOG.log(WARNING, "failed to receive database snapshot", fields);
                 throw e;
@@ -459,7 +469,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                             LOG.log(
                                     INFO,
                                     "received database snapshot",
-                                    logFields(from, message.snapshot())));
+                                    logFields(from, message.requireSnapshot())));
         }
 
         @Override

@@ -1,5 +1,7 @@
 package io.quorate.engine.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
@@ -61,7 +63,7 @@ final class Leader implements RoleHandler {
 
     /** Appends an empty entry, whose commit also commits all earlier entries (Raft §5.4.2, §8). */
     void start() {
-        var self = raft.tracker.get(raft.id);
+        var self = requireNonNull(raft.tracker.get(raft.id));
         self.becomeReplicate();
         self.setRecentlyActive(true);
         // Assume that any existing entry may be a configuration change; scanning the log could be

@@ -73,8 +73,8 @@ public final class PeerMessageValidator {
     }
 
     private static void checkSnapshot(Message m) {
-        Snapshot snapshot = m.snapshot();
-        require(snapshot != null, m, "has no snapshot metadata");
+        require(m.snapshot() != null, m, "has no snapshot metadata");
+        Snapshot snapshot = m.requireSnapshot();
         require(
                 inRange(snapshot.index() | snapshot.term()) && snapshot.term() <= m.term(),
                 m,

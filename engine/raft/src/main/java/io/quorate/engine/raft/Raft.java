@@ -46,7 +46,7 @@ import java.util.List;
  * acknowledgement take the same path, so a leader never counts itself before its own write is
  * durable (dissertation §10.2.1).
  */
-public final class Raft {
+final class Raft {
     static final long NONE = 0;
 
     /**
@@ -64,10 +64,10 @@ public final class Raft {
         TRANSFER
     }
 
-    public final RaftConfig config;
+    final RaftConfig config;
     final long id;
     final FormattingLogger logger;
-    public final RaftLogView log;
+    final RaftLogView log;
 
     ProgressTracker tracker;
 
@@ -89,7 +89,7 @@ public final class Raft {
      */
     int electionElapsed;
 
-    public int randomizedElectionTicks;
+    int randomizedElectionTicks;
 
     /** Messages to other members that may be sent immediately. */
     List<Message> messages = new ArrayList<>();
@@ -340,7 +340,7 @@ public final class Raft {
         for (var member : tracker.members()) member.reset(last + 1, member.id == id ? last : 0);
     }
 
-    public void becomeFollower(long newTerm, long newLeader) {
+    void becomeFollower(long newTerm, long newLeader) {
         reset(newTerm);
         leader = newLeader;
         roleHandler = new Follower(this);
@@ -426,10 +426,7 @@ public final class Raft {
                 batch = log.slice(low, high, config.maxCommittedBytesPerReady());
             } catch (LogStorage.CompactedException e) {
                 throw new IllegalStateException(
-                        "the log was compacted past the applied index (%d)"
-                                .formatted(low - 1)
-                                .formatted(low - 1),
-                        e);
+                        "the log was compacted past the applied index (%d)".formatted(low - 1), e);
             }
             for (var entry : batch) if (entry.type() != EntryType.NORMAL) return true;
             low += batch.size();

@@ -16,7 +16,7 @@ import java.util.List;
  *   first index of storage  ≤  unstable offset  ≤  lastIndex + 1
  * </pre>
  */
-public final class RaftLogView {
+final class RaftLogView {
     static final long NO_LIMIT = Long.MAX_VALUE;
 
     /** The term of an index that is compacted or beyond the end of the log. */
@@ -66,7 +66,7 @@ public final class RaftLogView {
         return applied;
     }
 
-    public UnstableLog unstable() {
+    UnstableLog unstable() {
         return unstable;
     }
 
@@ -90,12 +90,12 @@ public final class RaftLogView {
         if (stateApplied > 0) appliedTo(stateApplied, 0);
     }
 
-    public long firstIndex() {
+    long firstIndex() {
         var snapshot = unstable.snapshot();
         return snapshot != null ? snapshot.index() + 1 : storage.firstIndex();
     }
 
-    public long lastIndex() {
+    long lastIndex() {
         return unstable.hasLastIndex() ? unstable.lastIndex() : storage.lastIndex();
     }
 
@@ -136,7 +136,7 @@ public final class RaftLogView {
      * Returns whether a log that ends with this entry is at least as up to date as this one (Raft
      * §5.4.1).
      */
-    public boolean isUpToDate(EntryId last) {
+    boolean isUpToDate(EntryId last) {
         var local = lastEntryId();
         return last.term() > local.term()
                 || last.term() == local.term() && last.index() >= local.index();
@@ -236,10 +236,7 @@ public final class RaftLogView {
             return slice(applying + 1, maxAppliable() + 1, maxApplyingBytes - applyingBytes);
         } catch (LogStorage.CompactedException e) {
             throw new IllegalStateException(
-                    "the log was compacted past the applied index (%d)"
-                            .formatted(applied)
-                            .formatted(applied),
-                    e);
+                    "the log was compacted past the applied index (%d)".formatted(applied), e);
         }
     }
 
@@ -333,7 +330,6 @@ public final class RaftLogView {
             if (entries.isEmpty() || entries.getFirst().index() != low) {
                 throw new IllegalStateException(
                         "storage returned %d entries for [%d,%d) that do not start at %d"
-                                .formatted(entries.size(), low, high, low)
                                 .formatted(entries.size(), low, high, low));
             }
             return entries;

@@ -48,12 +48,12 @@ import java.util.Map;
  */
 public final class RawNode {
     /** The target of STORAGE_APPEND messages: the local log writer. */
-    public static final long APPEND_THREAD = -1L;
+    public static final long APPEND_THREAD = Message.APPEND_THREAD;
 
     /** The target of STORAGE_APPLY messages: the local state machine. */
-    public static final long APPLY_THREAD = -2L;
+    public static final long APPLY_THREAD = Message.APPLY_THREAD;
 
-    public final Raft raft;
+    final Raft raft;
     private final boolean async;
     private SoftState lastSoftState;
     private HardState lastHardState;
@@ -277,14 +277,14 @@ public final class RawNode {
         return ready;
     }
 
-    private SoftState changedSoftState() {
+    private @Nullable SoftState changedSoftState() {
         if (raft.leader == lastSoftState.leader() && raft.role() == lastSoftState.role()) {
             return null;
         }
         return raft.softState();
     }
 
-    private HardState changedHardState() {
+    private @Nullable HardState changedHardState() {
         boolean unchanged =
                 raft.term == lastHardState.term()
                         && raft.vote == lastHardState.vote()
@@ -338,7 +338,8 @@ public final class RawNode {
      * Adds the responses for peers to the messages, which are sent after the write, and keeps those
      * for this member until {@link #advance}.
      */
-    private void routeResponses(List<Message> messages, Snapshot snapshot, List<Entry> committed) {
+    private void routeResponses(
+            List<Message> messages, @Nullable Snapshot snapshot, List<Entry> committed) {
         for (var response : raft.messagesAfterAppend) {
             if (response.to() == raft.id) stepsOnAdvance.add(response);
             else messages.add(response);
@@ -375,7 +376,7 @@ public final class RawNode {
      * that was ignored for its term is never repeated. Each new term writes the hard state, and
      * that write's response takes its place.
      */
-    private Message storageAppendResponse(Snapshot snapshot) {
+    private Message storageAppendResponse(@Nullable Snapshot snapshot) {
         var last = raft.log.unstable().size() > 0 ? raft.log.lastEntryId() : new EntryId(0, 0);
         return MessageFactory.storageAppendResponse(raft.id, raft.term, last, snapshot);
     }

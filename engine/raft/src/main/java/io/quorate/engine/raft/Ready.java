@@ -5,6 +5,8 @@ import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.Snapshot;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 
 /**
@@ -25,11 +27,11 @@ import java.util.List;
  * @param mustSync whether the hard state and entries must be synced to disk
  */
 public record Ready(
-        SoftState softState,
-        HardState hardState,
+        @Nullable SoftState softState,
+        @Nullable HardState hardState,
         List<ReadState> readStates,
         List<Entry> entries,
-        Snapshot snapshot,
+        @Nullable Snapshot snapshot,
         List<Entry> committedEntries,
         List<Message> messages,
         boolean mustSync) {}

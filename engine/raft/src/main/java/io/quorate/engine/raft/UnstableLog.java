@@ -1,5 +1,7 @@
 package io.quorate.engine.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.Snapshot;
@@ -23,7 +25,7 @@ import java.util.RandomAccess;
  * These entries supersede any that the storage has from {@code offset} onward. Returned lists are
  * stable views: the backing array is append-only, and a truncation allocates a new one.
  */
-public final class UnstableLog {
+final class UnstableLog {
     private final FormattingLogger logger;
 
     private Entry[] array = new Entry[0];
@@ -49,17 +51,17 @@ public final class UnstableLog {
         return offsetInProgress;
     }
 
-    public int size() {
+    int size() {
         return end - start;
     }
 
     /** Returns the unstable snapshot, whether or not its write has started, or null. */
-    public Snapshot snapshot() {
+    @Nullable Snapshot snapshot() {
         return snapshot;
     }
 
     /** Returns the snapshot if its write has not started, or null. */
-    Snapshot nextSnapshot() {
+    @Nullable Snapshot nextSnapshot() {
         return snapshotInProgress ? null : snapshot;
     }
 
@@ -69,7 +71,7 @@ public final class UnstableLog {
     }
 
     long lastIndex() {
-        return size() > 0 ? offset + size() - 1 : snapshot.index();
+        return size() > 0 ? offset + size() - 1 : requireNonNull(snapshot).index();
     }
 
     /** Returns the term of the unstable entry or snapshot at an index, or -1. */

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** In-memory stable storage that survives restarts of a node. */
-public final class MemoryLogStorage implements LogStorage {
+final class MemoryLogStorage implements LogStorage {
     private HardState hardState = HardState.EMPTY;
     private Snapshot snapshot = Snapshot.NONE;
     // The entry preceding the first stored one; entries.get(i) has the index base.index() + 1 + i.
@@ -58,15 +58,15 @@ public final class MemoryLogStorage implements LogStorage {
         return snapshot;
     }
 
-    public void setSnapshotPending(boolean pending) {
+    void setSnapshotPending(boolean pending) {
         snapshotPending = pending;
     }
 
-    public HardState hardState() {
+    HardState hardState() {
         return hardState;
     }
 
-    public void setHardState(HardState newHardState) {
+    void setHardState(HardState newHardState) {
         hardState = newHardState;
     }
 
@@ -84,7 +84,7 @@ public final class MemoryLogStorage implements LogStorage {
     }
 
     /** Replaces the log with a snapshot. */
-    public void applySnapshot(Snapshot newSnapshot) {
+    void applySnapshot(Snapshot newSnapshot) {
         if (!snapshot.isEmpty() && newSnapshot.index() <= snapshot.index()) {
             throw new IllegalStateException("the snapshot is out of date");
         }
@@ -114,7 +114,7 @@ public final class MemoryLogStorage implements LogStorage {
     }
 
     /** Persists the content of a STORAGE_APPEND message. */
-    public void store(Message append) {
+    void store(Message append) {
         var stored = new HardState(append.term(), append.vote(), append.commit());
         if (!stored.isEmpty()) hardState = stored;
         if (append.snapshot() != null) applySnapshot(append.snapshot());

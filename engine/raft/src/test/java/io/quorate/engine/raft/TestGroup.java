@@ -26,17 +26,17 @@ import java.util.stream.LongStream;
  * A Raft group that tests drive synchronously. {@link #stabilize} persists, sends, delivers and
  * applies until all members are idle. Each member starts from a snapshot at index 1, term 1.
  */
-public final class TestGroup {
-    public static final int ELECTION_TICKS = 10;
+final class TestGroup {
+    static final int ELECTION_TICKS = 10;
 
     /** A member with its stable storage and applied commands. */
-    public final class Member {
+    final class Member {
         final long id;
-        public final MemoryLogStorage storage = new MemoryLogStorage();
-        public final List<String> applied = new ArrayList<>();
-        public final List<ReadState> reads = new ArrayList<>();
-        public final List<String> logLines = new ArrayList<>();
-        public RawNode node;
+        final MemoryLogStorage storage = new MemoryLogStorage();
+        final List<String> applied = new ArrayList<>();
+        final List<ReadState> reads = new ArrayList<>();
+        final List<String> logLines = new ArrayList<>();
+        RawNode node;
         ConfState conf;
         private long appliedIndex;
 
@@ -60,49 +60,49 @@ public final class TestGroup {
         }
 
         /** Restarts the member from its stable storage. */
-        public void restart() {
+        void restart() {
             start();
         }
 
-        public RaftStatus status() {
+        RaftStatus status() {
             return node.status();
         }
 
-        public RaftRole role() {
+        RaftRole role() {
             return status().softState().role();
         }
 
-        public long leader() {
+        long leader() {
             return status().softState().leader();
         }
 
-        public long term() {
+        long term() {
             return status().hardState().term();
         }
 
-        public long commit() {
+        long commit() {
             return status().hardState().commit();
         }
 
-        public Progress progress(long memberId) {
+        Progress progress(long memberId) {
             return node.raft.tracker.get(memberId);
         }
 
-        public void propose(String text) throws ProposalDroppedException {
+        void propose(String text) throws ProposalDroppedException {
             node.propose(text.getBytes(UTF_8));
         }
 
-        public void tick(int times) {
+        void tick(int times) {
             for (int i = 0; i < times; i++) node.tick();
         }
 
         /** Ticks long enough for any randomized election timeout to expire. */
-        public void expireElectionTimeout() {
+        void expireElectionTimeout() {
             tick(2 * ELECTION_TICKS);
         }
 
         /** Persists and applies one Ready, and puts its messages on the network. */
-        public Ready processReady() {
+        Ready processReady() {
             var ready = node.ready();
             if (ready.hardState() != null) storage.setHardState(ready.hardState());
             if (ready.snapshot() != null) install(ready.snapshot());
@@ -139,11 +139,11 @@ public final class TestGroup {
         }
 
         /** Compacts the log up to the applied index. */
-        public void compact() {
+        void compact() {
             storage.compact(appliedIndex);
         }
 
-        public boolean hasLogged(String fragment) {
+        boolean hasLogged(String fragment) {
             return logLines.stream().anyMatch(line -> line.contains(fragment));
         }
     }
@@ -154,18 +154,18 @@ public final class TestGroup {
     private Predicate<Message> dropFilter = message -> false;
 
     /** Messages in flight. */
-    public final List<Message> network = new ArrayList<>();
+    final List<Message> network = new ArrayList<>();
 
     /** Creates a group with the voters 1 to {@code voters}. */
-    public TestGroup(int voters) {
+    TestGroup(int voters) {
         this(voters, config -> config);
     }
 
-    public TestGroup(int voters, UnaryOperator<RaftConfig> settings) {
+    TestGroup(int voters, UnaryOperator<RaftConfig> settings) {
         this(ConfState.ofVoters(LongStream.rangeClosed(1, voters).boxed().toList()), settings);
     }
 
-    public TestGroup(ConfState conf, UnaryOperator<RaftConfig> settings) {
+    TestGroup(ConfState conf, UnaryOperator<RaftConfig> settings) {
         this.settings = settings;
         conf.voters().forEach(id -> members.put(id, new Member(id, conf)));
         conf.learners().forEach(id -> members.put(id, new Member(id, conf)));
@@ -193,7 +193,7 @@ public final class TestGroup {
     }
 
     /** Returns a copy of a configuration with the given options. */
-    public static RaftConfig with(
+    static RaftConfig with(
             RaftConfig c, boolean checkQuorum, boolean preVote, boolean stepDownOnRemoval) {
         return with(
                 c,
@@ -205,7 +205,7 @@ public final class TestGroup {
                 c.readMode());
     }
 
-    public static RaftConfig with(
+    static RaftConfig with(
             RaftConfig c,
             long maxMessageBytes,
             int maxInflightMessages,
@@ -237,34 +237,34 @@ public final class TestGroup {
                 c.reduceMessages());
     }
 
-    public Member get(long id) {
+    Member get(long id) {
         return members.get(id);
     }
 
     /** Adds a member with an empty log and configuration. */
-    public Member addEmpty(long id) {
+    Member addEmpty(long id) {
         var member = new Member(id, ConfState.EMPTY);
         members.put(id, member);
         return member;
     }
 
     /** Drops the matching messages from now on. */
-    public void dropIf(Predicate<Message> filter) {
+    void dropIf(Predicate<Message> filter) {
         dropFilter = filter;
     }
 
     /** Partitions these members from all others. */
-    public void isolate(long... ids) {
+    void isolate(long... ids) {
         var isolated = IdSet.of(ids);
         dropIf(message -> isolated.contains(message.to()) != isolated.contains(message.from()));
     }
 
-    public void heal() {
+    void heal() {
         dropIf(message -> false);
     }
 
     /** Persists, sends, delivers and applies until all members are idle. */
-    public void stabilize() {
+    void stabilize() {
         boolean busy = true;
         for (int round = 0; busy; round++) {
             if (round == 10_000) throw new AssertionError("the group did not stabilize");
@@ -280,14 +280,14 @@ public final class TestGroup {
     }
 
     /** Delivers the messages that are currently in flight. */
-    public boolean deliverAll() {
+    boolean deliverAll() {
         var inFlight = List.copyOf(network);
         network.clear();
         inFlight.forEach(this::deliver);
         return !inFlight.isEmpty();
     }
 
-    public void deliver(Message message) {
+    void deliver(Message message) {
         var to = members.get(message.to());
         if (to == null || dropFilter.test(message)) return;
         try {
@@ -298,7 +298,7 @@ public final class TestGroup {
         }
     }
 
-    public Member elect(long id) {
+    Member elect(long id) {
         get(id).node.campaign();
         stabilize();
         if (get(id).role() != RaftRole.LEADER) {
@@ -311,11 +311,11 @@ public final class TestGroup {
      * Parses a change such as {@code "v4 r1"}: v adds a voter, l adds a learner, and r removes a
      * member.
      */
-    public static ConfChange change(String steps) {
+    static ConfChange change(String steps) {
         return change(ConfChange.Transition.AUTO, steps);
     }
 
-    public static ConfChange change(ConfChange.Transition transition, String steps) {
+    static ConfChange change(ConfChange.Transition transition, String steps) {
         var all = List.of(steps.split(" ")).stream().filter(step -> !step.isEmpty());
         return new ConfChange(transition, all.map(TranscriptGroup::step).toList(), new byte[0]);
     }

@@ -1,9 +1,7 @@
 package io.quorate.transport.common;
 
 import io.quorate.spi.transport.RejectionReason;
-import io.quorate.transport.common.framed.FrameCodec;
 
-import java.io.DataInputStream;
 import java.io.IOException;
 
 /** Signals that one side of a peer connection rejected the other. */
@@ -11,28 +9,21 @@ public final class PeerRejectedException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final RejectionReason reason;
+    private final String explanation;
 
     public PeerRejectedException(RejectionReason reason, String explanation) {
         super(explanation);
         this.reason = reason;
+        this.explanation = explanation;
+    }
+
+    /** Returns the explanation, which is never null. */
+    @Override
+    public String getMessage() {
+        return explanation;
     }
 
     public RejectionReason reason() {
         return reason;
-    }
-
-    public byte[] encode() {
-        return FrameCodec.encodePayload(out -> {
-            out.writeUTF(reason.name());
-            out.writeUTF(getMessage());
-        });
-    }
-
-    public static PeerRejectedException decode(byte[] payload) throws IOException {
-        try (DataInputStream in = FrameCodec.payloadInput(payload)) {
-            return new PeerRejectedException(RejectionReason.valueOf(in.readUTF()), in.readUTF());
-        } catch (IllegalArgumentException e) {
-            throw new IOException("rejected for a reason that this release does not know", e);
-        }
     }
 }

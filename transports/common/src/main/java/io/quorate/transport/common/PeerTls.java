@@ -71,7 +71,7 @@ public final class PeerTls {
             try {
                 tlsSocket.getInputStream().read();
             } catch (SSLException alertException) {
-                alert = alertException.getMessage();
+                alert = String.valueOf(alertException.getMessage());
             } catch (IOException ignored) {
                 return e;
             }
@@ -79,7 +79,6 @@ public final class PeerTls {
         if (!alert.contains("certificate") && !alert.contains("unknown_ca")) return e;
         return new SSLException(
                 "the peer rejected this member's certificate; see its log for the reason (%s)"
-                        .formatted(alert)
                         .formatted(alert),
                 e);
     }

@@ -1,5 +1,7 @@
 package io.quorate.transport.hazelcast;
 
+import static java.util.Objects.requireNonNull;
+
 import com.hazelcast.cluster.Member;
 
 import org.jspecify.annotations.Nullable;
@@ -40,8 +42,8 @@ final class TopicSocket extends Socket {
     private final Deque<ByteBuffer> receiveBuffer = new ArrayDeque<>();
     private long id;
     private @Nullable String topic;
-    private UUID peerUuid;
-    private SocketAddress remote;
+    private @Nullable UUID peerUuid;
+    private @Nullable SocketAddress remote;
     private int timeoutMillis;
     private int nextSendSequence;
     private int nextReceiveSequence;
@@ -183,7 +185,7 @@ final class TopicSocket extends Socket {
     }
 
     @Override
-    public SocketAddress getRemoteSocketAddress() {
+    public @Nullable SocketAddress getRemoteSocketAddress() {
         return remote;
     }
 
@@ -229,7 +231,7 @@ final class TopicSocket extends Socket {
         } finally {
             lock.unlock();
         }
-        if (credit > 0) network.publish(topic, Frame.read(-id, credit));
+        if (credit > 0) network.publish(requireNonNull(topic), Frame.read(-id, credit));
         return count;
     }
 
@@ -249,7 +251,7 @@ final class TopicSocket extends Socket {
         } finally {
             lock.unlock();
         }
-        network.publish(topic, Frame.data(-id, sequence, bytes, offset, length));
+        network.publish(requireNonNull(topic), Frame.data(-id, sequence, bytes, offset, length));
     }
 
     private final class In extends InputStream {

@@ -141,7 +141,7 @@ record HttpMessageHead(String line, Map<String, String> fields) {
             if (next < 0) throw new EOFException("the peer closed the connection");
             if (next < ' ' && next != '\r' && next != '\n' && next != '\t') {
                 throw new ProtocolException(
-                        "bytes that are not HTTP; use the same scheme (http or https) and the same"
+                        "data that is not HTTP; use the same scheme (http or https) and the same"
                                 + " --transport for all members");
             }
             target[offset] = (byte) next;

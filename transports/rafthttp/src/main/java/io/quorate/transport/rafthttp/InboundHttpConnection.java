@@ -48,7 +48,10 @@ final class InboundHttpConnection implements Runnable {
     private final LongFunction<Optional<RemotePeer>> remotes;
 
     // Both are confined to the serving thread.
+    @SuppressWarnings("NullAway.Init")
     private Socket socket;
+
+    @SuppressWarnings("NullAway.Init")
     private PeerConnection connection;
 
     InboundHttpConnection(
@@ -76,7 +79,8 @@ final class InboundHttpConnection implements Runnable {
                 while (serveRequest()) {}
             } catch (ProtocolException e) {
                 // Omit the cluster headers, because the client may not be a member.
-                respondAndClose(HttpMessageHead.response(HTTP_BAD_REQUEST), e.getMessage());
+                respondAndClose(
+                        HttpMessageHead.response(HTTP_BAD_REQUEST), String.valueOf(e.getMessage()));
             }
         } catch (IOException e) {
             LOG.log(
@@ -190,7 +194,6 @@ final class InboundHttpConnection implements Runnable {
         throw new PeerRejectedException(
                 rejection.get(),
                 "member %x rejected member %x: %s"
-                        .formatted(local.id(), sender.memberId(), rejection.get())
                         .formatted(local.id(), sender.memberId(), rejection.get()));
     }
 
@@ -220,9 +223,7 @@ final class InboundHttpConnection implements Runnable {
             // An etcd leader logs only the status code, so log the reason here.
             LOG.log(
                     WARNING,
-                    "rejected a snapshot from peer %x: %s"
-                            .formatted(from, e.getMessage())
-                            .formatted(from, e.getMessage()));
+                    "rejected a snapshot from peer %x: %s".formatted(from, e.getMessage()));
             return respondAndClose(HTTP_INTERNAL_ERROR, String.valueOf(e.getMessage()));
         } finally {
             local.metrics().received(from, body.bytesRead());

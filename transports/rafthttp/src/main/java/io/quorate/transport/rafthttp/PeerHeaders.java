@@ -86,7 +86,6 @@ final class PeerHeaders {
         throw new PeerRejectedException(
                 RejectionReason.MEMBER_ID_MISMATCH,
                 "the peer expects member %s at this address, but found member %x; check the peer URLs in the member list"
-                        .formatted(to, local.id())
                         .formatted(to, local.id()));
     }
 
@@ -122,7 +121,6 @@ final class PeerHeaders {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
                     "the server at %s responded with \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
-                            .formatted(url, response.line())
                             .formatted(url, response.line()));
         }
         requireSameCluster(local, response);
@@ -132,7 +130,6 @@ final class PeerHeaders {
                     throw new PeerRejectedException(
                             RejectionReason.REMOVED,
                             "the peer reports that member %x was removed from the cluster"
-                                    .formatted(local.id())
                                     .formatted(local.id()));
             case HTTP_PRECON_FAILED -> {
                 if (!body.readText().equals(rejectionBody(RejectionReason.MEMBER_ID_MISMATCH))) {
@@ -156,7 +153,6 @@ final class PeerHeaders {
         return new PeerRejectedException(
                 RejectionReason.INCOMPATIBLE_VERSION,
                 "the peer runs release \"%s\", which is incompatible with release %s of member %x; run the same major version on all members"
-                        .formatted(head.field(VERSION), local.env().version(), local.id())
                         .formatted(head.field(VERSION), local.env().version(), local.id()));
     }
 

@@ -107,8 +107,7 @@ final class RaftHttpTransport implements Transport {
         body.close();
         return CompletableFuture.failedFuture(
                 new TransportException(
-                        "cannot reach peer %x: it is not a member".formatted(to).formatted(to),
-                        null));
+                        "cannot reach peer %x: it is not a member".formatted(to), null));
     }
 
     @Override

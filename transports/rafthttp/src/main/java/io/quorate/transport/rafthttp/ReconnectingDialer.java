@@ -2,6 +2,8 @@ package io.quorate.transport.rafthttp;
 
 import io.quorate.api.common.MemberUrl;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 final class ReconnectingDialer {
     private final TransportContext local;
     private final Semaphore wakeUps = new Semaphore(0);
-    private volatile PeerConnection connection;
+    private volatile @Nullable PeerConnection connection;
     private volatile boolean closed;
 
     ReconnectingDialer(TransportContext local) {

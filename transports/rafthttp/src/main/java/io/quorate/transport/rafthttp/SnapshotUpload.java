@@ -70,7 +70,6 @@ final class SnapshotUpload extends OutputStream {
             local.metrics().sendFailed(peer.memberId(), 1);
             throw new TransportException(
                     "failed to send snapshot to peer %x: %s"
-                            .formatted(peer.memberId(), cause.getMessage())
                             .formatted(peer.memberId(), cause.getMessage()),
                     cause);
         } finally {

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.apply;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.engine.auth.Authentication;
@@ -339,7 +341,7 @@ public final class ApplyLoop implements EventLoop {
             case CONF_CHANGE, CONF_CHANGE_V2 -> {
                 CommandCodec.Request request = EntryDecoder.decode(entry, state);
                 if (request.hasEffect()) {
-                    changes.add(applyChange(entry, request.command(), position));
+                    changes.add(applyChange(entry, request.requireCommand(), position));
                 } else state.skip(position);
             }
         }
@@ -383,7 +385,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /** Returns the pending proposal of this member with this data, or null. */
-    private PendingProposal findProposal(byte[] data) {
+    private @Nullable PendingProposal findProposal(byte[] data) {
         try {
             return proposals.find(CommandCodec.requestId(data), data);
         } catch (InvalidProtocolBufferException notLocal) {
@@ -418,7 +420,8 @@ public final class ApplyLoop implements EventLoop {
             EtcdCompatibility compatibility,
             boolean hasLocalCaller) {
         try {
-            return compatibility.asApplied(request.command(), request.caller(), hasLocalCaller);
+            return compatibility.asApplied(
+                    request.requireCommand(), request.caller(), hasLocalCaller);
         } catch (UnknownEffectException e) {
             throw EntryDecoder.unknownEntry(entry, e);
         }
@@ -459,7 +462,7 @@ public final class ApplyLoop implements EventLoop {
                         else future.completeExceptionally(EtcdError.STOPPED.exception());
                     });
         } else {
-            proposals.complete(completion.proposal, completion.result);
+            proposals.complete(completion.proposal, requireNonNull(completion.result));
         }
     }
 
@@ -478,5 +481,5 @@ public final class ApplyLoop implements EventLoop {
 
     /** The outcome of a local proposal. Either the result or the rejection is null. */
     private record Completion(
-            PendingProposal proposal, Result result, @Nullable EtcdException rejection) {}
+            PendingProposal proposal, @Nullable Result result, @Nullable EtcdException rejection) {}
 }

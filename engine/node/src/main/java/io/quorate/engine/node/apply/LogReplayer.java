@@ -59,7 +59,6 @@ public final class LogReplayer {
         if (next > log.baseIndex()) return next;
         throw new StorageException.CorruptionException(
                 "the state is at index %d, but the log starts after index %d; use the log and state of the same member"
-                        .formatted(next - 1, log.baseIndex())
                         .formatted(next - 1, log.baseIndex()),
                 null);
     }
@@ -79,7 +78,7 @@ public final class LogReplayer {
         EntryType type = EntryType.values()[logEntry.type()];
         Entry entry = new Entry(logEntry.term(), logEntry.index(), type, logEntry.data());
         CommandCodec.Request request = EntryDecoder.decode(entry, state);
-        if (!request.hasEffect() || !filter.test(request.command())) {
+        if (!request.hasEffect() || !filter.test(request.requireCommand())) {
             state.skip(position);
             return;
         }

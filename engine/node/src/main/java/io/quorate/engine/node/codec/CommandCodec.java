@@ -1,5 +1,7 @@
 package io.quorate.engine.node.codec;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -36,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -71,6 +74,11 @@ public final class CommandCodec {
 
         public boolean hasEffect() {
             return command != null;
+        }
+
+        /** Returns the command of a request that {@linkplain #hasEffect has an effect}. */
+        public Command requireCommand() {
+            return requireNonNull(command);
         }
     }
 
@@ -399,8 +407,8 @@ public final class CommandCodec {
     }
 
     private static Command.Compare decode(io.quorate.api.proto.Compare compare) {
-        Command.Target target = byOrdinal(TARGETS, compare.getTargetValue(), null);
-        Command.Relation relation = byOrdinal(RELATIONS, compare.getResultValue(), null);
+        Command.Target target = byOrdinal(TARGETS, compare.getTargetValue());
+        Command.Relation relation = byOrdinal(RELATIONS, compare.getResultValue());
         if (target == null || relation == null) {
             return emulateUnknownCompare(compare, target, relation);
         }
@@ -464,8 +472,11 @@ public final class CommandCodec {
                 range.getRangeEnd().toByteArray(),
                 range.getLimit(),
                 range.getRevision(),
-                byOrdinal(ORDERS, range.getSortOrderValue(), RangeQuery.Order.NONE),
-                byOrdinal(SORT_TARGETS, range.getSortTargetValue(), RangeQuery.SortTarget.KEY),
+                Objects.requireNonNullElse(
+                        byOrdinal(ORDERS, range.getSortOrderValue()), RangeQuery.Order.NONE),
+                Objects.requireNonNullElse(
+                        byOrdinal(SORT_TARGETS, range.getSortTargetValue()),
+                        RangeQuery.SortTarget.KEY),
                 range.getKeysOnly(),
                 range.getCountOnly(),
                 range.getMinModRevision(),
@@ -474,8 +485,9 @@ public final class CommandCodec {
                 range.getMaxCreateRevision());
     }
 
-    private static <E> E byOrdinal(E[] values, int number, E fallback) {
-        return number < 0 || number >= values.length ? fallback : values[number];
+    /** Returns the constant with an ordinal, or null if there is none. */
+    private static <E> @Nullable E byOrdinal(E[] values, int number) {
+        return number < 0 || number >= values.length ? null : values[number];
     }
 
     /** Wraps the array without copying; commands and encoded entries are never modified. */

@@ -6,6 +6,8 @@ import io.quorate.api.proto.raft.SnapshotMetadata;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Snapshot;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 
 /** Encodes the snapshot field of a Raft message as etcd's {@code raftpb.Snapshot}. */
@@ -33,7 +35,7 @@ final class SnapshotMetadataCodec {
      * Decodes a snapshot. Returns null for the empty snapshot that etcd 3.5 includes in every
      * message.
      */
-    static Snapshot decode(byte[] bytes) throws IOException {
+    static @Nullable Snapshot decode(byte[] bytes) throws IOException {
         var snapshot = io.quorate.api.proto.raft.Snapshot.parseFrom(bytes);
         SnapshotMetadata metadata = snapshot.getMetadata();
         if (metadata.getIndex() == 0) return null;

@@ -4,6 +4,8 @@ import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -123,7 +125,7 @@ final class LeaseExpiryQueue {
     }
 
     /** Returns the timer of a lease, or null. */
-    LeaseTimer timer(long id) {
+    @Nullable LeaseTimer timer(long id) {
         return timers.get(id);
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.lease;
 
 import static java.lang.System.Logger.Level.WARNING;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.runtime.EventLoop;
@@ -90,7 +91,7 @@ public final class Lessor implements EventLoop {
     // Confined to the lessor thread.
     private final Deque<Event> events = new ArrayDeque<>();
     private final Deque<LeaseTimer> toRevoke = new ArrayDeque<>();
-    private LeaseExpiryQueue revokingQueue;
+    private @Nullable LeaseExpiryQueue revokingQueue;
     private int inFlight;
     private long lastScan;
 
@@ -449,7 +450,7 @@ public final class Lessor implements EventLoop {
     private void proposeRevokes() {
         while (inFlight < MAX_REVOKES_IN_FLIGHT && !toRevoke.isEmpty()) {
             LeaseTimer timer = toRevoke.remove();
-            LeaseExpiryQueue queue = revokingQueue;
+            LeaseExpiryQueue queue = requireNonNull(revokingQueue);
             inFlight++;
             host.propose(new Command.LeaseRevoke(timer.id()), queue.term())
                     .whenComplete((done, thrown) ->
@@ -476,7 +477,7 @@ public final class Lessor implements EventLoop {
         proposeRevokes();
     }
 
-    private static EtcdError error(Throwable thrown) {
+    private static @Nullable EtcdError error(@Nullable Throwable thrown) {
         return switch (thrown) {
             case EtcdException rejection -> rejection.error();
             case CompletionException wrapper -> error(wrapper.getCause());

@@ -52,7 +52,7 @@ public final class PeerHashClient implements PeerHashes {
                         fetch(member, "/members/hashkv", json, body -> parseKvHash(body, revision));
                 responses.add(new Available(member.id(), hash));
             } catch (IOException e) {
-                responses.add(new Unavailable(member.id(), e.getMessage()));
+                responses.add(new Unavailable(member.id(), String.valueOf(e.getMessage())));
             }
         }
         return responses;

@@ -42,7 +42,6 @@ public final class ForceNewCluster {
         if (self == null) {
             throw new IllegalArgumentException(
                     "member %x was removed from the cluster or has not finished joining it, so its data cannot start a new cluster; restore a snapshot with etcdutl snapshot restore"
-                            .formatted(identity.memberId())
                             .formatted(identity.memberId()));
         }
         List<Command> changes = new ArrayList<>();

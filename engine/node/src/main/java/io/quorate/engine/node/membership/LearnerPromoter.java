@@ -1,6 +1,7 @@
 package io.quorate.engine.node.membership;
 
 import static java.lang.System.Logger.Level.WARNING;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.client.Request;
@@ -111,7 +112,7 @@ public final class LearnerPromoter {
                     if (thrown != null) {
                         onFailure.accept(
                                 thrown instanceof CompletionException wrapper
-                                        ? wrapper.getCause().getMessage()
+                                        ? requireNonNull(wrapper.getCause()).getMessage()
                                         : thrown.getMessage());
                     }
                 });

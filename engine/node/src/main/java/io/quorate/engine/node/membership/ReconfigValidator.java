@@ -1,6 +1,7 @@
 package io.quorate.engine.node.membership;
 
 import static java.lang.System.Logger.Level.WARNING;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.raft.RaftStatus;
@@ -149,7 +150,7 @@ public final class ReconfigValidator {
         if (learner == null) {
             throw EtcdError.MEMBER_NOT_FOUND.exception();
         }
-        long leaderMatch = raft.progress().get(memberId).match();
+        long leaderMatch = requireNonNull(raft.progress().get(memberId)).match();
         if (learner.match() < leaderMatch * LEARNER_READY_RATIO) {
             throw reject("promote", id, EtcdError.LEARNER_NOT_READY);
         }

@@ -4,13 +4,10 @@ import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.node.Node;
-import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseMetrics;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Alarm;
-import io.quorate.engine.state.watch.WatchHub;
 
 import java.util.HashSet;
 import java.util.Map;
@@ -185,60 +182,6 @@ public final class NodeMetrics {
      */
     public record Checkpoints(Histogram submit, Histogram flush, Histogram total) {}
 
-    /** Registers the gauges that read from a running member. */
-    public void observe(Node node) {
-        NodeStatus first = node.status();
-        registry.gauge(
-                "etcd_server_id",
-                "Server or member ID in hexadecimal format. 1 for 'server_id' label with current"
-                        + " ID.",
-                () -> 1,
-                "server_id",
-                Long.toHexString(first.memberId()));
-        registry.gauge(
-                "etcd_server_is_learner",
-                "Whether or not this member is a learner. 1 if is, 0 otherwise.",
-                () -> node.isLearner() ? 1 : 0);
-        registry.gauge(
-                "etcd_server_proposals_committed_total",
-                "The total number of consensus proposals committed.",
-                () -> node.committedIndex());
-        registry.gauge(
-                "etcd_server_proposals_applied_total",
-                "The total number of consensus proposals applied.",
-                () -> node.appliedIndex());
-        registry.gauge(
-                "etcd_server_proposals_pending",
-                "The current number of pending proposals to commit.",
-                () -> node.pendingProposals());
-        registry.gauge(
-                "etcd_mvcc_db_total_size_in_bytes",
-                "Total size of the underlying database physically allocated in bytes.",
-                () -> node.status().dbSize());
-        registry.gauge(
-                "etcd_mvcc_db_total_size_in_use_in_bytes",
-                "Total size of the underlying database logically in use in bytes.",
-                () -> node.status().dbSizeInUse());
-        registry.gauge(
-                "etcd_debugging_mvcc_keys_total",
-                "Total number of keys.",
-                () -> node.state().keyCount());
-        registry.gauge(
-                "etcd_debugging_auth_revision",
-                "The current revision of auth store.",
-                () -> node.state().auth().revision());
-        reloadStateGauges(first.memberId(), node.state());
-        registry.gauge(
-                "etcd_debugging_mvcc_current_revision",
-                "The current revision of store.",
-                () -> node.state().revision());
-        registry.gauge(
-                "etcd_debugging_mvcc_compact_revision",
-                "The revision of the last compaction in store.",
-                () -> node.state().compactRevision());
-        observe(node.state().watches());
-    }
-
     /**
      * Recomputes the member and alarm gauges from the state, at startup and after a snapshot is
      * installed. Must not run concurrently with the apply thread.
@@ -254,29 +197,6 @@ public final class NodeMetrics {
         Gauge gauge = registry.gauge(name, help, labels);
         stateGauges.add(gauge);
         return gauge;
-    }
-
-    private void observe(WatchHub watches) {
-        registry.gauge(
-                "etcd_debugging_mvcc_watch_stream_total",
-                "Total number of watch streams.",
-                watches::streamCount);
-        registry.gauge(
-                "etcd_debugging_mvcc_watcher_total",
-                "Total number of watchers.",
-                watches::watcherCount);
-        registry.gauge(
-                "etcd_debugging_mvcc_slow_watcher_total",
-                "Total number of unsynced slow watchers.",
-                watches::slowWatcherCount);
-        registry.counter(
-                "etcd_debugging_mvcc_events_total",
-                "Total number of events sent by this member.",
-                watches::deliveredEventCount);
-        registry.gauge(
-                "etcd_debugging_mvcc_pending_events_total",
-                "Total number of pending events to be sent.",
-                watches::pendingEventCount);
     }
 
     /**

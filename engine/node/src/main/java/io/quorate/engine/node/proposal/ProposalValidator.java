@@ -96,7 +96,7 @@ public final class ProposalValidator {
                 validate(MembershipChangeCodec.decode(forwarded));
             } else if (forwarded.data().length > 0) {
                 CommandCodec.Request request = EntryDecoder.parse(forwarded.data(), state);
-                if (request.hasEffect()) validate(request.command());
+                if (request.hasEffect()) validate(request.requireCommand());
             }
             return Optional.empty();
         } catch (InvalidProtocolBufferException

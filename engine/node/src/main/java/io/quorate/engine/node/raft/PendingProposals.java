@@ -4,6 +4,8 @@ import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,7 +42,7 @@ public final class PendingProposals {
      * Returns the pending proposal for an entry, or null. The data is compared too, so that a
      * reused ID can never complete the wrong proposal.
      */
-    public PendingProposal find(long id, byte[] data) {
+    public @Nullable PendingProposal find(long id, byte[] data) {
         PendingProposal proposal = byId.get(id);
         boolean same =
                 proposal != null

@@ -544,7 +544,8 @@ public final class RaftLoop implements EventLoop {
                 callbacks.apply(message.entries(), message.responses());
             } else if (message.type() == MessageType.SNAP) {
                 snapshotsInFlight++;
-                peers.sendSnapshot(message, snapshots.removeView(message.snapshot().index()));
+                peers.sendSnapshot(
+                        message, snapshots.removeView(message.requireSnapshot().index()));
             } else {
                 if (message.type() == MessageType.HEARTBEAT) {
                     heartbeatDetector.sent(message.to(), nanoTime.getAsLong());

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.LogWriteQueue;
@@ -57,7 +59,7 @@ final class SnapshotApplier {
     private @Nullable Message appendMessage;
     private long index;
     // Both are used in DISK_FULL.
-    private LogPosition installedPosition;
+    private @Nullable LogPosition installedPosition;
     private int ticksToRetry;
 
     /**
@@ -107,19 +109,20 @@ final class SnapshotApplier {
     /** Starts installing the offered snapshot, which Raft has accepted. */
     void accept(Message message) {
         if (state != State.OFFERED
-                || snapshot.message().snapshot().index() != message.snapshot().index()) {
+                || offered().message().requireSnapshot().index()
+                        != message.requireSnapshot().index()) {
             throw new IllegalStateException("Raft accepted a snapshot that was not offered");
         }
         appendMessage = message;
-        index = message.snapshot().index();
+        index = message.requireSnapshot().index();
         state = State.WRITING;
-        writes.addBeforeSnapshot(LogWriteQueue.hardState(message));
+        writes.addBeforeSnapshot(requireNonNull(LogWriteQueue.hardState(message)));
     }
 
     /** Discards the offered snapshot if Raft ignored it as stale. */
     void discardIfIgnored() {
         if (state == State.OFFERED) {
-            snapshot.ignore();
+            offered().ignore();
             clear();
         }
     }
@@ -133,7 +136,7 @@ final class SnapshotApplier {
     void onWritesCompleted() {
         if (state == State.WRITING && writes.isEmpty()) {
             state = State.REPLACING;
-            replaceState.accept(snapshot);
+            replaceState.accept(offered());
         }
     }
 
@@ -157,7 +160,7 @@ final class SnapshotApplier {
     /** Returns the installed position if {@link #resetLog} is due for a retry. */
     Optional<LogPosition> tick() {
         boolean due = state == State.DISK_FULL && --ticksToRetry == 0;
-        return due ? Optional.of(installedPosition) : Optional.empty();
+        return due ? Optional.of(requireNonNull(installedPosition)) : Optional.empty();
     }
 
     /**
@@ -165,12 +168,17 @@ final class SnapshotApplier {
      * first.
      */
     List<Message> finish() {
-        writes.add(List.of(), null, appendMessage.responses());
-        snapshot.future().complete(null);
+        writes.add(List.of(), null, requireNonNull(appendMessage).responses());
+        offered().future().complete(null);
         clear();
         List<Message> deferredWrites = List.copyOf(deferred);
         deferred.clear();
         return deferredWrites;
+    }
+
+    /** Returns the snapshot in progress. Must not be called in IDLE. */
+    private ReceivedSnapshot offered() {
+        return requireNonNull(snapshot);
     }
 
     private void clear() {

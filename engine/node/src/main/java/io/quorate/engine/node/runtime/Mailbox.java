@@ -1,5 +1,7 @@
 package io.quorate.engine.node.runtime;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicReference;
@@ -50,7 +52,7 @@ public final class Mailbox<T> {
 
     private static final class Link<T> {
         private final T message;
-        private Link<T> next;
+        private @Nullable Link<T> next;
 
         private Link(T message) {
             this.message = message;

@@ -67,7 +67,7 @@ public final class LogWriteQueue {
     }
 
     /** Returns the hard state in a STORAGE_APPEND message, or null if it has none. */
-    public static HardState hardState(Message message) {
+    public static @Nullable HardState hardState(Message message) {
         boolean present = message.term() != 0 || message.vote() != 0 || message.commit() != 0;
         return present ? new HardState(message.term(), message.vote(), message.commit()) : null;
     }
@@ -139,7 +139,7 @@ public final class LogWriteQueue {
     /**
      * Removes the oldest write if it is durable and returns its messages; otherwise returns null.
      */
-    public List<Message> pollCompleted() {
+    public @Nullable List<Message> pollCompleted() {
         Write first = inFlight.peek();
         if (first == null || !first.durable.isDone()) {
             return null;
@@ -205,6 +205,8 @@ public final class LogWriteQueue {
         private final long commit;
         // Both fields describe the most recent submission.
         private boolean truncates;
+
+        @SuppressWarnings("NullAway.Init") // Set by submit, before the write is in flight.
         private CompletableFuture<Void> durable;
 
         private Write(List<Entry> entries, List<Message> responses, long commit) {

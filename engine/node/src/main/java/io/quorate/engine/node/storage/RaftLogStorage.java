@@ -1,5 +1,7 @@
 package io.quorate.engine.node.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.raft.LogStorage;
 import io.quorate.engine.raft.protocol.ConfState;
@@ -10,6 +12,8 @@ import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +45,7 @@ public final class RaftLogStorage implements LogStorage {
     private final OutgoingSnapshots snapshots;
     private final EntryCache cache = new EntryCache();
     // The hard state last written, or null if it is unknown after a rollback.
-    private io.quorate.spi.storage.HardState written;
+    private io.quorate.spi.storage.@Nullable HardState written;
     private HardState latest;
     private long applied;
 
@@ -126,6 +130,11 @@ public final class RaftLogStorage implements LogStorage {
                 || latest.vote() != written.vote();
     }
 
+    /** Must not be called while {@link #termOrVoteChanged} is true. */
+    private long writtenCommit() {
+        return requireNonNull(written).commit();
+    }
+
     private long applied() {
         return Math.min(latest.commit(), applied);
     }
@@ -141,7 +150,7 @@ public final class RaftLogStorage implements LogStorage {
      * queued: that write has messages waiting for it to become durable.
      */
     public void saveCommit() {
-        if (termOrVoteChanged() || applied() <= written.commit()) {
+        if (termOrVoteChanged() || applied() <= writtenCommit()) {
             return;
         }
         try {
@@ -161,7 +170,7 @@ public final class RaftLogStorage implements LogStorage {
             bytes += ENTRY_OVERHEAD_BYTES + entry.data().length;
         }
         io.quorate.spi.storage.HardState hardState =
-                termOrVoteChanged() || commit > written.commit()
+                termOrVoteChanged() || commit > writtenCommit()
                         ? new io.quorate.spi.storage.HardState(latest.term(), latest.vote(), commit)
                         : null;
         CompletableFuture<Void> durable = log.append(batch, hardState);

@@ -1,10 +1,13 @@
 package io.quorate.engine.raft.confchange;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.quorum.IdSet;
 import io.quorate.engine.raft.quorum.JointConfig;
 import io.quorate.engine.raft.quorum.MajorityConfig;
 import io.quorate.engine.raft.tracker.ActiveConfig;
+import io.quorate.engine.raft.tracker.ConfigUpdate;
 import io.quorate.engine.raft.tracker.Progress;
 import io.quorate.engine.raft.tracker.ProgressTracker;
 
@@ -17,19 +20,16 @@ import java.util.TreeMap;
  * copies, so a rejected change has no effect.
  *
  * <pre>
- *               simple (at most one voter differs)
- *              +------+
- *              v      |
- *   (1 2 3)  -----------  enterJoint -->  (1 2 4) and (1 2 3)
- *   (1 2 4)  ←----------  leaveJoint  --  (1 2 4) and (1 2 3)
+ * operation   from                         to
+ * simple      voters (1 2 3)               voters (1 2 3 4); at most one voter differs
+ * enterJoint  voters (1 2 3)               incoming (1 2 4), outgoing (1 2 3)
+ * leaveJoint  incoming (1 2 4), outgoing   voters (1 2 4)
  * </pre>
  *
  * Simple changes are safe because any two majorities of configurations that differ by one voter
  * overlap (dissertation §4.1). All other changes use joint consensus (§4.3).
  */
 public final class ConfChanger {
-    /** A configuration and the progress of its members. */
-    public record Result(ActiveConfig membership, List<Progress> members) {}
 
     /** The change is not valid in the current configuration. */
     public static final class InvalidChangeException extends Exception {
@@ -69,7 +69,7 @@ public final class ConfChanger {
     }
 
     /** Computes the result of a committed change. */
-    public static Result apply(ProgressTracker tracker, long lastIndex, ConfChange change)
+    public static ConfigUpdate apply(ProgressTracker tracker, long lastIndex, ConfChange change)
             throws InvalidChangeException {
         var changer = new ConfChanger(tracker, lastIndex);
         if (change.leavesJoint()) return changer.leaveJoint();
@@ -111,7 +111,7 @@ public final class ConfChanger {
     }
 
     /** Applies steps that change at most one voter. */
-    Result simple(List<ConfChange.Step> steps) throws InvalidChangeException {
+    ConfigUpdate simple(List<ConfChange.Step> steps) throws InvalidChangeException {
         if (isJoint()) {
             throw new InvalidChangeException("can't apply simple config change in joint config");
         }
@@ -128,7 +128,7 @@ public final class ConfChanger {
      * Enters a joint configuration: the current voters become the outgoing ones, and the steps
      * apply to the incoming ones.
      */
-    Result enterJoint(boolean leaveAutomatically, List<ConfChange.Step> steps)
+    ConfigUpdate enterJoint(boolean leaveAutomatically, List<ConfChange.Step> steps)
             throws InvalidChangeException {
         if (isJoint()) throw new InvalidChangeException("config is already joint");
         if (incoming.isEmpty()) {
@@ -144,10 +144,10 @@ public final class ConfChanger {
      * Leaves the joint configuration: drops the outgoing voters and completes pending demotions to
      * learner.
      */
-    Result leaveJoint() throws InvalidChangeException {
+    ConfigUpdate leaveJoint() throws InvalidChangeException {
         if (!isJoint()) throw new InvalidChangeException("can't leave a non-joint config");
         for (int i = 0; i < learnersNext.size(); i++) {
-            members.get(learnersNext.get(i)).setLearner(true);
+            requireNonNull(members.get(learnersNext.get(i))).setLearner(true);
         }
         learners = learners.union(learnersNext);
         learnersNext = IdSet.EMPTY;
@@ -220,18 +220,20 @@ public final class ConfChanger {
         return member;
     }
 
-    private Result result() {
+    private ConfigUpdate result() {
         var voters = new JointConfig(new MajorityConfig(incoming), new MajorityConfig(outgoing));
         var membership = new ActiveConfig(voters, learners, learnersNext, autoLeave);
         assert isConsistent(membership) : membership + " " + members;
-        return new Result(membership, List.copyOf(members.values()));
+        return new ConfigUpdate(membership, List.copyOf(members.values()));
     }
 
     private boolean isConsistent(ActiveConfig membership) {
         for (long id : members.keySet()) {
             boolean voter = membership.voters().contains(id);
             boolean learner = learners.contains(id);
-            if (voter == learner || learner != members.get(id).isLearner()) return false;
+            if (voter == learner || learner != requireNonNull(members.get(id)).isLearner()) {
+                return false;
+            }
         }
         int tracked = membership.voters().ids().size() + learners.size();
         if (tracked != members.size()) return false;

@@ -1,5 +1,9 @@
 package io.quorate.engine.raft.protocol;
 
+import static java.util.Objects.requireNonNull;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.List;
 
@@ -32,11 +36,26 @@ public record Message(
         List<Entry> entries,
         long commit,
         long vote,
-        Snapshot snapshot,
+        @Nullable Snapshot snapshot,
         boolean reject,
         long rejectHint,
         byte[] context,
         List<Message> responses) {
+    /** The ID of the local log writer, to which STORAGE_APPEND messages are addressed. */
+    public static final long APPEND_THREAD = -1L;
+
+    /** The ID of the local state machine, to which STORAGE_APPLY messages are addressed. */
+    public static final long APPLY_THREAD = -2L;
+
+    /**
+     * Returns the snapshot of a message that is known to have one, such as a validated SNAP.
+     *
+     * @throws NullPointerException if the message has no snapshot
+     */
+    public Snapshot requireSnapshot() {
+        return requireNonNull(snapshot);
+    }
+
     /**
      * Returns whether this is an APP that only carries the commit index and gets no response unless
      * it is rejected.

@@ -1,6 +1,6 @@
 package io.quorate.engine.raft.protocol;
 
-import io.quorate.engine.raft.RawNode;
+import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
@@ -219,11 +219,11 @@ public final class MessageFactory {
             long from,
             HardState hardState,
             List<Entry> entries,
-            Snapshot snapshot,
+            @Nullable Snapshot snapshot,
             List<Message> responses) {
         return new Message(
                 MessageType.STORAGE_APPEND,
-                RawNode.APPEND_THREAD,
+                Message.APPEND_THREAD,
                 from,
                 hardState.term(),
                 0,
@@ -243,11 +243,11 @@ public final class MessageFactory {
      * there is none.
      */
     public static Message storageAppendResponse(
-            long to, long term, EntryId last, Snapshot snapshot) {
+            long to, long term, EntryId last, @Nullable Snapshot snapshot) {
         return create(
                 MessageType.STORAGE_APPEND_RESP,
                 to,
-                RawNode.APPEND_THREAD,
+                Message.APPEND_THREAD,
                 term,
                 last.term(),
                 last.index(),
@@ -262,7 +262,7 @@ public final class MessageFactory {
     public static Message storageApply(long from, List<Entry> entries, List<Message> responses) {
         return new Message(
                 MessageType.STORAGE_APPLY,
-                RawNode.APPLY_THREAD,
+                Message.APPLY_THREAD,
                 from,
                 0,
                 0,
@@ -281,7 +281,7 @@ public final class MessageFactory {
         return create(
                 MessageType.STORAGE_APPLY_RESP,
                 to,
-                RawNode.APPLY_THREAD,
+                Message.APPLY_THREAD,
                 0,
                 0,
                 0,
@@ -302,7 +302,7 @@ public final class MessageFactory {
             long index,
             List<Entry> entries,
             long commit,
-            Snapshot snapshot,
+            @Nullable Snapshot snapshot,
             boolean reject,
             long rejectHint,
             byte[] context) {

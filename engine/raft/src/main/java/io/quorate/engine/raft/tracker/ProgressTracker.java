@@ -1,8 +1,9 @@
 package io.quorate.engine.raft.tracker;
 
-import io.quorate.engine.raft.confchange.ConfChanger;
 import io.quorate.engine.raft.quorum.MajorityConfig;
 import io.quorate.engine.raft.quorum.VoteResult;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 import java.util.HashMap;
@@ -37,15 +38,15 @@ public final class ProgressTracker {
     }
 
     /** Returns the progress of a member, or null if it is not in the configuration. */
-    public Progress get(long id) {
+    public @Nullable Progress get(long id) {
         for (var member : members) if (member.id == id) return member;
         return null;
     }
 
     /** Switches to the result of a configuration change. */
-    public void switchTo(ConfChanger.Result result) {
-        membership = result.membership();
-        members = result.members().toArray(Progress[]::new);
+    public void switchTo(ConfigUpdate update) {
+        membership = update.membership();
+        members = update.members().toArray(Progress[]::new);
         Arrays.sort(members, (a, b) -> Long.compareUnsigned(a.id, b.id));
     }
 

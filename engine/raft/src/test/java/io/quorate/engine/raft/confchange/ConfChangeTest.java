@@ -12,6 +12,7 @@ import io.quorate.engine.raft.Transcript;
 import io.quorate.engine.raft.TranscriptGroup;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.tracker.ActiveConfig;
+import io.quorate.engine.raft.tracker.ConfigUpdate;
 import io.quorate.engine.raft.tracker.ProgressTracker;
 
 import org.junit.jupiter.api.Test;
@@ -37,7 +38,7 @@ public class ConfChangeTest {
             return new ConfChanger(tracker, lastIndex);
         }
 
-        void switchTo(ConfChanger.Result result) {
+        void switchTo(ConfigUpdate result) {
             tracker.switchTo(result);
         }
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import static java.util.Objects.requireNonNull;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
@@ -70,13 +72,21 @@ public final class LinearizabilityChecker {
         private @Nullable Entry<I, O> returnEntry;
         // The previous operation with an unknown outcome and the same input.
         private @Nullable Entry<I, O> previousDuplicate;
+
+        @SuppressWarnings("NullAway.Init") // Set by link; list heads have no predecessor.
         private Entry<I, O> previous;
+
         private @Nullable Entry<I, O> next;
 
         private Entry(Operation<I, O> operation, int id, boolean call) {
             this.operation = operation;
             this.id = id;
             this.call = call;
+        }
+
+        @SuppressWarnings("NullAway") // The operation of a list head is never read.
+        private static <I, O> Entry<I, O> listHead() {
+            return new Entry<>(null, -1, true);
         }
 
         private long time() {
@@ -87,9 +97,9 @@ public final class LinearizabilityChecker {
     private static final class Search<S, I, O> {
         private final Model<S, I, O> model;
         // Calls and returns of the remaining operations with a known outcome.
-        private final Entry<I, O> known = new Entry<>(null, -1, true);
+        private final Entry<I, O> known = Entry.listHead();
         // Calls with an unknown outcome. They are tried last because most of them are not needed.
-        private final Entry<I, O> unknown = new Entry<>(null, -1, true);
+        private final Entry<I, O> unknown = Entry.listHead();
         private final Deque<Choice<S, I, O>> stack = new ArrayDeque<>();
         private final Set<CacheKey<S>> cache = new HashSet<>();
         private final BitSet linearized = new BitSet();
@@ -171,7 +181,7 @@ public final class LinearizabilityChecker {
          * Returns the first operation from {@code from} onward that may be linearized next, or
          * null.
          */
-        private Entry<I, O> nextCandidate(Entry<I, O> from) {
+        private @Nullable Entry<I, O> nextCandidate(@Nullable Entry<I, O> from) {
             Entry<I, O> cursor = from;
             if (cursor != null && cursor.operation.hasKnownOutcome()) {
                 if (cursor.call) {
@@ -191,9 +201,9 @@ public final class LinearizabilityChecker {
         }
 
         private long firstReturnTime() {
-            Entry<I, O> entry = known.next;
+            Entry<I, O> entry = requireNonNull(known.next);
             while (entry.call) {
-                entry = entry.next;
+                entry = requireNonNull(entry.next);
             }
             return entry.time();
         }
@@ -239,7 +249,9 @@ public final class LinearizabilityChecker {
             List<Operation<?, ?>> order = new ArrayList<>();
             stack.descendingIterator().forEachRemaining(c -> order.add(c.call.operation));
             List<Operation<?, ?>> next = new ArrayList<>();
-            for (Entry<I, O> entry = known.next; entry.call; entry = entry.next) {
+            for (Entry<I, O> entry = requireNonNull(known.next);
+                    entry.call;
+                    entry = requireNonNull(entry.next)) {
                 next.add(entry.operation);
             }
             longestPrefix = order;

@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import static java.util.Objects.requireNonNull;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
@@ -99,7 +101,7 @@ public final class ListAppendModel
         int read = 0;
         for (Step step : operation.input().steps) {
             if (step instanceof Read(String key)) {
-                List<String> list = operation.output().reads.get(read++);
+                List<String> list = requireNonNull(operation.output()).reads.get(read++);
                 longest.merge(key, list, (a, b) -> a.size() < b.size() ? b : a);
             }
         }
@@ -117,7 +119,7 @@ public final class ListAppendModel
     }
 
     @Override
-    public State step(State state, Txn input, @Nullable Output output) {
+    public @Nullable State step(State state, Txn input, @Nullable Output output) {
         State current = state;
         int read = 0;
         for (Step step : input.steps) {

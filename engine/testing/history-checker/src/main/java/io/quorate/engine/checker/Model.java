@@ -1,5 +1,7 @@
 package io.quorate.engine.checker;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The sequential specification of an object.
  *
@@ -17,5 +19,5 @@ public interface Model<S, I, O> {
      * @param output the observed output, or null if it is unknown
      * @return the next state, or null if the object could not have produced this output
      */
-    S step(S state, I input, O output);
+    @Nullable S step(S state, I input, @Nullable O output);
 }

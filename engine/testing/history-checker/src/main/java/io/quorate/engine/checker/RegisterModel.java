@@ -25,10 +25,10 @@ public final class RegisterModel
      *
      * @param value the new value, or null to delete the key
      */
-    public record Write(String value) implements Input {}
+    public record Write(@Nullable String value) implements Input {}
 
     /** Writes the value if the register holds the expected one; otherwise reads the register. */
-    public record CompareAndSwap(String expected, String value) implements Input {}
+    public record CompareAndSwap(@Nullable String expected, String value) implements Input {}
 
     /**
      * The output of an operation.
@@ -36,11 +36,11 @@ public final class RegisterModel
      * @param written whether the operation wrote
      * @param value the value that a read or a failed compare-and-swap observed
      */
-    public record Output(boolean written, String value) {
+    public record Output(boolean written, @Nullable String value) {
         /** The output of a successful write. */
         public static final Output WRITTEN = new Output(true, null);
 
-        public static Output observed(String value) {
+        public static Output observed(@Nullable String value) {
             return new Output(false, value);
         }
     }
@@ -51,7 +51,8 @@ public final class RegisterModel
     }
 
     @Override
-    public Optional<String> step(Optional<String> state, Input input, @Nullable Output output) {
+    public @Nullable Optional<String> step(
+            Optional<String> state, Input input, @Nullable Output output) {
         String value = state.orElse(null);
         return switch (input) {
             case Read read -> output == null || Objects.equals(output.value, value) ? state : null;
@@ -101,10 +102,11 @@ public final class RegisterModel
     private static Set<String> observedValues(List<Operation<Input, Output>> history) {
         Set<String> observed = new HashSet<>();
         for (Operation<Input, Output> operation : history) {
-            if (operation.hasKnownOutcome()) {
-                observed.add(operation.output().value());
+            Output output = operation.output();
+            if (output != null) {
+                observed.add(output.value());
                 if (operation.input() instanceof CompareAndSwap(String expected, String value)
-                        && operation.output().written()) {
+                        && output.written()) {
                     observed.add(expected);
                 }
             }

@@ -64,7 +64,7 @@ public final class WatchValidator {
      */
     public record ObservedEvent(
             String key,
-            String value,
+            @Nullable String value,
             long revision,
             long createRevision,
             long version,
@@ -83,7 +83,7 @@ public final class WatchValidator {
             long revision,
             long createRevision,
             long version,
-            String prevValue) {
+            @Nullable String prevValue) {
         boolean isDelete() {
             return value == null;
         }
@@ -97,16 +97,16 @@ public final class WatchValidator {
         List<ExpectedEvent> events = new ArrayList<>();
         for (Change change : changes) {
             ExpectedEvent old = latestByKey.get(change.key);
-            boolean exists = old != null && !old.isDelete();
+            ExpectedEvent live = old == null || old.isDelete() ? null : old;
             boolean delete = change.value == null;
             ExpectedEvent event =
                     new ExpectedEvent(
                             change.key,
                             change.value,
                             revision,
-                            delete ? 0 : exists ? old.createRevision : revision,
-                            delete ? 0 : exists ? old.version + 1 : 1,
-                            exists ? old.value : null);
+                            delete ? 0 : live != null ? live.createRevision : revision,
+                            delete ? 0 : live != null ? live.version + 1 : 1,
+                            live != null ? live.value : null);
             latestByKey.put(change.key, event);
             events.add(event);
         }

@@ -42,7 +42,6 @@ final class Mutant {
             if (offset < 0 || text.indexOf(original, offset + 1) >= 0) {
                 throw new AssertionError(
                         "%s does not contain this text exactly once; update the mutation: %s"
-                                .formatted(source, original)
                                 .formatted(source, original));
             }
             return text.substring(0, offset) + mutated + text.substring(offset + original.length());

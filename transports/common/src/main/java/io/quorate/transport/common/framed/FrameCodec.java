@@ -30,7 +30,7 @@ import java.util.zip.CRC32C;
  *
  * One thread may read, and one thread at a time may write.
  */
-public final class FrameCodec {
+final class FrameCodec {
     /**
      * Resembles a malformed HTTP request, so that an HTTP server responds immediately and the
      * mismatch is detected.
@@ -172,7 +172,7 @@ public final class FrameCodec {
     }
 
     /** Encodes a payload with several fields. */
-    public static byte[] encodePayload(PayloadWriter writer) {
+    static byte[] encodePayload(PayloadWriter writer) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream data = new DataOutputStream(bytes)) {
             writer.writeTo(data);
@@ -182,7 +182,7 @@ public final class FrameCodec {
         return bytes.toByteArray();
     }
 
-    public static DataInputStream payloadInput(byte[] payload) {
+    static DataInputStream payloadInput(byte[] payload) {
         return new DataInputStream(new ByteArrayInputStream(payload));
     }
 
@@ -198,7 +198,7 @@ public final class FrameCodec {
     }
 
     /** Writes the fields of a payload. */
-    public interface PayloadWriter {
+    interface PayloadWriter {
         void writeTo(DataOutputStream out) throws IOException;
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.transport.common.framed;
 
 import static java.lang.System.Logger.Level.DEBUG;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.RejectionReason;
@@ -100,7 +101,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                 }
             }
             if (handshake.isPresent()) {
-                serve(connection, handshake.get());
+                serve(requireNonNull(connection), handshake.get());
             } else if (connection == null) {
                 serveOtherProtocol(prefix, socket);
             }
@@ -183,7 +184,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         codec.writePreface();
         Optional<PeerRejectedException> rejection = validate(handshake);
         if (rejection.isPresent()) {
-            codec.write(FrameCodec.Kind.REJECTED, rejection.get().encode());
+            codec.write(FrameCodec.Kind.REJECTED, RejectionCodec.encode(rejection.get()));
             codec.flush();
             handler.onRejected(
                     handshake.from().memberId(),
@@ -216,21 +217,12 @@ final class InboundConnection implements Runnable, AutoCloseable {
                             .formatted(
                                     handshake.from().memberId(),
                                     handshake.to(),
-                                    env.self().memberId())
-                            .formatted(
-                                    handshake.from().memberId(),
-                                    handshake.to(),
                                     env.self().memberId()));
         }
         if (!major(handshake.version()).equals(major(env.version()))) {
             return reject(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "member %x runs release %s, which is incompatible with release %s of member %x; run the same major version on all members"
-                            .formatted(
-                                    handshake.from().memberId(),
-                                    handshake.version(),
-                                    env.version(),
-                                    env.self().memberId())
                             .formatted(
                                     handshake.from().memberId(),
                                     handshake.version(),
@@ -242,10 +234,6 @@ final class InboundConnection implements Runnable, AutoCloseable {
                         new PeerRejectedException(
                                 reason,
                                 "member %x rejected member %x: %s"
-                                        .formatted(
-                                                env.self().memberId(),
-                                                handshake.from().memberId(),
-                                                reason)
                                         .formatted(
                                                 env.self().memberId(),
                                                 handshake.from().memberId(),

@@ -7,6 +7,8 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.transport.common.PeerUrls;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +21,7 @@ final class OutboundSnapshot implements Runnable {
     private final TransportEnv env;
     private final PeerDialer dialer;
     private final CompletableFuture<Void> result;
-    private volatile FramedConnection connection;
+    private volatile @Nullable FramedConnection connection;
     private volatile boolean cancelled;
 
     OutboundSnapshot(
@@ -71,7 +73,6 @@ final class OutboundSnapshot implements Runnable {
             result.completeExceptionally(
                     new TransportException(
                             "failed to send snapshot to peer %x: %s"
-                                    .formatted(peer.memberId(), failure.getMessage())
                                     .formatted(peer.memberId(), failure.getMessage()),
                             failure));
         }

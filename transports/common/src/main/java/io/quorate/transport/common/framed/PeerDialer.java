@@ -69,7 +69,6 @@ final class PeerDialer {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
                     "the server at %s does not speak the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp if there are etcd members), and check the peer URL"
-                            .formatted(url, carrier.name())
                             .formatted(url, carrier.name()));
         } finally {
             if (!done) raw.close();
@@ -153,7 +152,7 @@ final class PeerDialer {
         FrameCodec.Frame response = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
         switch (response.kind()) {
             case WELCOME -> {}
-            case REJECTED -> throw PeerRejectedException.decode(response.payload());
+            case REJECTED -> throw RejectionCodec.decode(response.payload());
             default -> throw new IOException("unexpected handshake response " + response.kind());
         }
     }

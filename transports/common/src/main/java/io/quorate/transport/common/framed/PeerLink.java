@@ -13,6 +13,8 @@ import io.quorate.transport.common.PeerRejectedException;
 import io.quorate.transport.common.PeerUrls;
 import io.quorate.transport.common.TransportSettings;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -67,7 +69,7 @@ final class PeerLink {
      */
     private final ReentrantLock writeLock = new ReentrantLock();
 
-    private volatile FramedConnection connection;
+    private volatile @Nullable FramedConnection connection;
     private volatile boolean connected;
     private volatile boolean closed;
     private volatile boolean overflowing;
@@ -218,7 +220,7 @@ final class PeerLink {
     private void logFailure(MemberUrl url, boolean established, int failures, Exception e) {
         boolean newTlsError =
                 e instanceof SSLException && !String.valueOf(e.getMessage()).equals(lastTlsError);
-        if (newTlsError) lastTlsError = e.getMessage();
+        if (newTlsError) lastTlsError = String.valueOf(e.getMessage());
         boolean warn = established || newTlsError;
         System.Logger.Level level = warn ? WARNING : failures == 0 ? INFO : DEBUG;
         if (LOG.isLoggable(level)) {

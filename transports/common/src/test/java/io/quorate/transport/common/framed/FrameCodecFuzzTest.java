@@ -50,11 +50,11 @@ class FrameCodecFuzzTest {
             switch (frame.kind()) {
                 case HELLO -> Handshake.decode(frame.payload());
                 case REJECTED -> {
-                    byte[] encoded = PeerRejectedException.decode(frame.payload()).encode();
+                    byte[] encoded = RejectionCodec.encode(RejectionCodec.decode(frame.payload()));
                     assertArrayEquals(
                             encoded,
-                            assertDoesNotThrow(() -> PeerRejectedException.decode(encoded))
-                                    .encode());
+                            RejectionCodec.encode(
+                                    assertDoesNotThrow(() -> RejectionCodec.decode(encoded))));
                 }
                 case SNAPSHOT_END -> {
                     return;
@@ -77,7 +77,9 @@ class FrameCodecFuzzTest {
         byte[] rejected =
                 FrameCodec.encodePayload(out -> {
                     out.write(FrameCodec.Kind.REJECTED.ordinal());
-                    out.write(new PeerRejectedException(RejectionReason.REMOVED, "why").encode());
+                    out.write(
+                            RejectionCodec.encode(
+                                    new PeerRejectedException(RejectionReason.REMOVED, "why")));
                 });
         var end = new ByteArrayOutputStream();
         var codec = new FrameCodec(InputStream.nullInputStream(), end);

@@ -108,9 +108,7 @@ final class AuthWorkload {
 
         @Override
         public String toString() {
-            return "auth workload at %s: %s"
-                    .formatted(incarnation, command)
-                    .formatted(incarnation, command);
+            return "auth workload at %s: %s".formatted(incarnation, command);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
@@ -47,7 +49,7 @@ public final class CrashInjector {
         private final Operation operation;
         private final long subject;
         private final long term;
-        private Step step;
+        private @Nullable Step step;
 
         private Change(Operation operation, long subject, long term) {
             this.operation = operation;
@@ -59,7 +61,7 @@ public final class CrashInjector {
     /** The operations in progress on a member since its last start. */
     private static final class Progress {
         private final TreeMap<Long, Change> changes = new TreeMap<>();
-        private Step startStep;
+        private @Nullable Step startStep;
         private long appliedSeen;
         private boolean listsItself;
         // 0 while no snapshot is being installed.
@@ -101,7 +103,7 @@ public final class CrashInjector {
 
     void appended(NodeIncarnation incarnation, LogEntry entry) {
         if (!enabled) return;
-        TreeMap<Long, Change> changes = progress.get(incarnation.machine()).changes;
+        TreeMap<Long, Change> changes = progressOf(incarnation.machine()).changes;
         changes.tailMap(entry.index()).clear();
         EntryType type = EntryType.values()[entry.type()];
         if (type == EntryType.NORMAL) return;
@@ -126,7 +128,7 @@ public final class CrashInjector {
     void receivesSnapshot(NodeIncarnation sender, NodeIncarnation receiver, long index) {
         if (receiver.snapshotInstalls > 0 || index <= receiver.node().committedIndex()) return;
         reach(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
-        Progress memberProgress = progress.get(receiver.machine());
+        Progress memberProgress = progressOf(receiver.machine());
         memberProgress.snapshotIndex = index;
         memberProgress.snapshotStep = null;
     }
@@ -136,7 +138,7 @@ public final class CrashInjector {
         if (!enabled) return;
         for (Machine machine : cluster.machines()) {
             if (!machine.isUp()) continue;
-            Progress memberProgress = progress.get(machine);
+            Progress memberProgress = progressOf(machine);
             observeStart(machine.incarnation(), memberProgress);
             observeChanges(machine.incarnation(), memberProgress);
             observeSnapshot(machine.incarnation(), memberProgress);
@@ -155,6 +157,10 @@ public final class CrashInjector {
             }
         }
         reached.clear();
+    }
+
+    private Progress progressOf(Machine machine) {
+        return requireNonNull(progress.get(machine));
     }
 
     private void reach(NodeIncarnation incarnation, Operation operation, Role role, Step step) {
@@ -238,7 +244,7 @@ public final class CrashInjector {
     }
 
     /** Returns null between two steps, and for a snapshot that was dropped. */
-    private static Step snapshotStep(NodeIncarnation incarnation, long index) {
+    private static @Nullable Step snapshotStep(NodeIncarnation incarnation, long index) {
         if (incarnation.log().baseIndex() == index) return Step.LOG_RESET;
         if (incarnation.snapshotInstalls == 0) return null;
         if (incarnation.store().applied().index() == index) return Step.STATE_REPLACED;

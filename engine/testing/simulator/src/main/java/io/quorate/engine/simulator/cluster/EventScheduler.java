@@ -2,6 +2,8 @@ package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.simulator.trace.EventTrace;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.PriorityQueue;
 
 /**
@@ -38,11 +40,11 @@ final class EventScheduler {
      * Schedules an event for an incarnation. It is dropped if the incarnation has crashed, and
      * delayed while it is paused.
      */
-    void schedule(long nanos, NodeIncarnation incarnation, Action action) {
+    void schedule(long nanos, @Nullable NodeIncarnation incarnation, Action action) {
         scheduleAt(now + nanos, incarnation, action);
     }
 
-    private void scheduleAt(long time, NodeIncarnation incarnation, Action action) {
+    private void scheduleAt(long time, @Nullable NodeIncarnation incarnation, Action action) {
         queue.add(new Event(time, nextSequence++, incarnation, action));
     }
 
@@ -83,7 +85,8 @@ final class EventScheduler {
         String toString();
     }
 
-    private record Event(long time, long sequence, NodeIncarnation incarnation, Action action)
+    private record Event(
+            long time, long sequence, @Nullable NodeIncarnation incarnation, Action action)
             implements Comparable<Event> {
         @Override
         public int compareTo(Event other) {

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
@@ -63,7 +65,6 @@ final class InvariantChecker {
         if (durable.term() < term) {
             throw new InvariantViolationError(
                     "vote request before fsync: %s, in term %d, with %s on its disk"
-                            .formatted(incarnation, term, durable)
                             .formatted(incarnation, term, durable));
         }
     }
@@ -76,12 +77,11 @@ final class InvariantChecker {
             boolean lostVote =
                     stored.term() < lastVote.term()
                             || stored.term() == lastVote.term()
-                                    && stored.vote() != votes.get(lastVote).longValue();
+                                    && stored.vote()
+                                            != requireNonNull(votes.get(lastVote)).longValue();
             if (lostVote) {
                 throw new InvariantViolationError(
                         "lost vote: %s starts with %s, but has voted for %x in term %d"
-                                .formatted(
-                                        incarnation, stored, votes.get(lastVote), lastVote.term())
                                 .formatted(
                                         incarnation, stored, votes.get(lastVote), lastVote.term()));
             }
@@ -105,8 +105,6 @@ final class InvariantChecker {
             throw new InvariantViolationError(
                     "stale read: %s has applied only %d, but %d was committed before the read began"
                             .formatted(
-                                    incarnation, incarnation.node().appliedIndex(), committedBefore)
-                            .formatted(
                                     incarnation,
                                     incarnation.node().appliedIndex(),
                                     committedBefore));
@@ -122,7 +120,6 @@ final class InvariantChecker {
         if (first != null && !first.equals(content)) {
             throw new InvariantViolationError(
                     "log matching: %s has an entry %d of term %d that differs from another member's: %s, %s"
-                            .formatted(incarnation, entry.index(), entry.term(), content, first)
                             .formatted(incarnation, entry.index(), entry.term(), content, first));
         }
     }
@@ -139,7 +136,6 @@ final class InvariantChecker {
         if (appendedAsLeader && before != null && before > node.appliedIndex()) {
             throw new InvariantViolationError(
                     "concurrent membership changes: %s, which has applied %d, appends one at %d after one at %d"
-                            .formatted(incarnation, node.appliedIndex(), entry.index(), before)
                             .formatted(incarnation, node.appliedIndex(), entry.index(), before));
         }
         incarnation.membershipChanges.add(entry.index());
@@ -153,8 +149,6 @@ final class InvariantChecker {
         if (term < incarnation.term || commit < incarnation.commit) {
             throw new InvariantViolationError(
                     "%s regressed: term %d to %d, commit %d to %d"
-                            .formatted(
-                                    incarnation, incarnation.term, term, incarnation.commit, commit)
                             .formatted(
                                     incarnation,
                                     incarnation.term,
@@ -197,7 +191,6 @@ final class InvariantChecker {
                 && log.term(commit) != term) {
             throw new InvariantViolationError(
                     "committed an older term by counting: %s leads term %d and commits entry %d of term %d"
-                            .formatted(incarnation, term, commit, log.term(commit))
                             .formatted(incarnation, term, commit, log.term(commit)));
         }
     }

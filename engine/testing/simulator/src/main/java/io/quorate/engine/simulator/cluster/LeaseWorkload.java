@@ -5,6 +5,8 @@ import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -166,15 +168,11 @@ final class LeaseWorkload {
                             .formatted(
                                     lease.id,
                                     lease.seconds,
-                                    (cluster.scheduler().now() - lease.validFrom) / MILLI)
-                            .formatted(
-                                    lease.id,
-                                    lease.seconds,
                                     (cluster.scheduler().now() - lease.validFrom) / MILLI));
         }
     }
 
-    private Node randomNode() {
+    private @Nullable Node randomNode() {
         List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
         return up.isEmpty() ? null : up.get(random.nextInt(up.size())).incarnation().node();
     }

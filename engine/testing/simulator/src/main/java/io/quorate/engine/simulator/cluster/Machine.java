@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
@@ -63,9 +65,9 @@ final class Machine {
         return disk;
     }
 
-    /** Returns the running incarnation, or null if the machine is down. */
+    /** Returns the running incarnation. The machine must be {@linkplain #isUp() up}. */
     NodeIncarnation incarnation() {
-        return incarnation;
+        return requireNonNull(incarnation);
     }
 
     boolean isUp() {
@@ -146,7 +148,7 @@ final class Machine {
         if (starts == 1 && join.isPresent()) return join;
         return cluster.machines().stream()
                 .filter(Machine::isUp)
-                .map(peer -> peer.incarnation.node())
+                .map(peer -> peer.incarnation().node())
                 .map(node -> new ExistingCluster(node.clusterId(), node.state().members()))
                 .filter(existing -> !existing.members().isEmpty())
                 .findFirst();

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.state.command.Command;
@@ -119,7 +121,7 @@ public final class Nemesis {
             return;
         }
         Machine victim = up.get(random.nextInt(up.size()));
-        Machine leader = cluster.leader() == null ? victim : cluster.leader();
+        Machine leader = requireNonNullElse(cluster.leader(), victim);
         switch (fault) {
             case CRASH -> crash(victim);
             case CRASH_LEADER -> crash(leader);

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.checker.LinearizabilityChecker;
 import io.quorate.engine.checker.Operation;
 import io.quorate.engine.checker.RegisterModel;
@@ -253,7 +255,8 @@ final class RegisterWorkload {
 
     private boolean isDefiniteFailure(Throwable thrown) {
         return switch (thrown) {
-            case CompletionException wrapper -> isDefiniteFailure(wrapper.getCause());
+            case CompletionException wrapper ->
+                    isDefiniteFailure(requireNonNull(wrapper.getCause()));
             case EtcdException rejection -> DEFINITE_FAILURES.contains(rejection.error());
             default ->
                     throw cluster.report(
@@ -301,7 +304,7 @@ final class RegisterWorkload {
      * Reads like the KV service: checks the permission first, and afterwards that the auth revision
      * is unchanged.
      */
-    private static String read(Node node, Caller caller, byte[] key) {
+    private static @Nullable String read(Node node, Caller caller, byte[] key) {
         RangeQuery query = RangeQuery.single(key);
         node.state().auth().requireRead(caller, query);
         String value = value(node.state().range(query));
@@ -309,7 +312,7 @@ final class RegisterWorkload {
         return value;
     }
 
-    private static String value(RangeResult range) {
+    private static @Nullable String value(RangeResult range) {
         List<KeyValue> found = range.kvs();
         return found.isEmpty()
                 ? null
@@ -351,7 +354,7 @@ final class RegisterWorkload {
         return ended;
     }
 
-    private void recordOperation(Call call, RegisterModel.Output output) {
+    private void recordOperation(Call call, RegisterModel.@Nullable Output output) {
         histories
                 .computeIfAbsent(call.key, key -> new ArrayList<>())
                 .add(

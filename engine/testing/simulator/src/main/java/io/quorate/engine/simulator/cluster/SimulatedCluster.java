@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.MemberIds;
@@ -150,7 +152,7 @@ public final class SimulatedCluster {
     }
 
     /** Returns the running leader with the highest term, or null if there is none. */
-    Machine leader() {
+    @Nullable Machine leader() {
         Machine newest = null;
         for (Machine machine : machines) {
             if (machine.isUp() && machine.incarnation().node().leader() == machine.id()) {
@@ -384,19 +386,19 @@ public final class SimulatedCluster {
             }
         }
         for (Member member : node.state().members()) {
-            KvHash other = machine(member.id()).incarnation().node().hashKv(0);
+            KvHash other = requireNonNull(machine(member.id())).incarnation().node().hashKv(0);
             if (hash != null && !hash.equals(other)) {
                 throw new InvariantViolationError(
                         "members differ at the end: " + hash + ", " + other);
             }
             hash = other;
-            machine(member.id()).incarnation().checkStateGauges();
+            requireNonNull(machine(member.id())).incarnation().checkStateGauges();
         }
         v2Workload.check(node);
         return true;
     }
 
-    Machine machine(long id) {
+    @Nullable Machine machine(long id) {
         for (Machine machine : machines) {
             if (machine.id() == id) {
                 return machine;

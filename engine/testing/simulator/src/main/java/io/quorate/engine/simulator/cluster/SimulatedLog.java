@@ -50,7 +50,7 @@ final class SimulatedLog implements RaftLog {
     }
 
     @Override
-    public LogIdentity identity() {
+    public @Nullable LogIdentity identity() {
         return live.identity;
     }
 
@@ -103,12 +103,6 @@ final class SimulatedLog implements RaftLog {
             if (first <= Math.max(live.baseIndex, committed)) {
                 throw new InvariantViolationError(
                         "%s overwrites entry %d in a log with entries (%d, %d] and commit index %d"
-                                .formatted(
-                                        incarnation,
-                                        first,
-                                        live.baseIndex,
-                                        live.lastIndex(),
-                                        committed)
                                 .formatted(
                                         incarnation,
                                         first,
@@ -227,7 +221,6 @@ final class SimulatedLog implements RaftLog {
             if (!matches) {
                 throw new InvariantViolationError(
                         "the recovered log matches no prefix of the writes: %s; durable was %s, pending %s"
-                                .formatted(recovered, log, inProgress)
                                 .formatted(recovered, log, inProgress));
             }
             return recovered;

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.raft.protocol.Message;
@@ -7,6 +9,7 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.simulator.trace.MessageFormatter;
 import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
@@ -78,7 +81,7 @@ final class SimulatedNetwork {
      * constructed.
      */
     void onStart(NodeIncarnation incarnation) {
-        endpoints.get(incarnation.machine().id()).incarnation = incarnation;
+        requireNonNull(endpoints.get(incarnation.machine().id())).incarnation = incarnation;
     }
 
     void onCrash(NodeIncarnation incarnation) {
@@ -111,6 +114,8 @@ final class SimulatedNetwork {
         private final Map<Long, Long> peers = new HashMap<>();
         private final Map<Long, Long> lastArrivals = new HashMap<>();
         private final List<Transfer> incoming = new ArrayList<>();
+
+        @SuppressWarnings("NullAway.Init") // Set by onStart.
         private NodeIncarnation incarnation;
 
         private Endpoint(Peer self, PeerHandler handler) {
@@ -167,8 +172,7 @@ final class SimulatedNetwork {
             long now = cluster.scheduler().now();
             long arrival = now + latency();
             // Small reads fill the window with hundreds of appends. Reordered, they are rejected
-            // and
-            // resent over and over, which no transport over TCP causes.
+            // and resent over and over, which no transport over TCP causes.
             if (cluster.settings().maxReadEntries() > 0) {
                 arrival = lastArrivals.merge(to, arrival, Math::max);
             }
@@ -176,8 +180,8 @@ final class SimulatedNetwork {
         }
 
         private void deliver(long to, byte[] message) {
-            Endpoint target = endpoints.get(to);
             if (isReachable(self.memberId(), to)) {
+                Endpoint target = requireNonNull(endpoints.get(to));
                 cluster.scheduler()
                         .schedule(0, target.incarnation(), new Arrival(this, target, message));
             } else if (cluster.random().nextBoolean()) {
@@ -209,11 +213,9 @@ final class SimulatedNetwork {
         @Override
         public OptionalLong connectedSince(long memberId) {
             Long addedAt = peers.get(memberId);
-            boolean connected =
-                    addedAt != null
-                            && isReachable(self.memberId(), memberId)
-                            && isReachable(memberId, self.memberId());
-            if (!connected) {
+            if (addedAt == null
+                    || !isReachable(self.memberId(), memberId)
+                    || !isReachable(memberId, self.memberId())) {
                 return OptionalLong.empty();
             }
             long since = Math.max(addedAt, cutsChanged);
@@ -280,8 +282,7 @@ final class SimulatedNetwork {
         }
     }
 
-    private record Rejected(
-            Endpoint endpoint, long by, io.quorate.spi.transport.RejectionReason rejection)
+    private record Rejected(Endpoint endpoint, long by, RejectionReason rejection)
             implements EventScheduler.Action {
         @Override
         public void run() {
@@ -290,9 +291,7 @@ final class SimulatedNetwork {
 
         @Override
         public String toString() {
-            return "%s: rejected by %x: %s"
-                    .formatted(endpoint, by, rejection)
-                    .formatted(endpoint, by, rejection);
+            return "%s: rejected by %x: %s".formatted(endpoint, by, rejection);
         }
     }
 
@@ -327,7 +326,7 @@ final class SimulatedNetwork {
                 bytes = serializeBody();
                 cluster.scheduler().schedule(4 * latency(), this);
             } else {
-                Endpoint target = endpoints.get(to);
+                Endpoint target = requireNonNull(endpoints.get(to));
                 target.incoming.add(this);
                 cluster.scheduler()
                         .schedule(0, target.incarnation(), new SnapshotArrival(this, target));
@@ -345,26 +344,28 @@ final class SimulatedNetwork {
         }
 
         private void arrive(Endpoint target) {
-            long index = RaftMessageCodec.decode(header).snapshot().index();
+            long index = RaftMessageCodec.decode(header).requireSnapshot().index();
             cluster.crashes().receivesSnapshot(from.incarnation(), target.incarnation(), index);
             target.incarnation().snapshotInstalls++;
             try {
                 target.handler
                         .receiveSnapshot(
-                                from.self.memberId(), header, new ByteArrayInputStream(bytes))
+                                from.self.memberId(),
+                                header,
+                                new ByteArrayInputStream(requireNonNull(bytes)))
                         .whenComplete((done, thrown) -> {
                             target.incarnation().snapshotInstalls--;
                             target.incoming.remove(this);
                             if (thrown == null) {
                                 end(null);
                             } else {
-                                fail(thrown.getMessage());
+                                fail(String.valueOf(thrown.getMessage()));
                             }
                         });
             } catch (IOException e) {
                 target.incarnation().snapshotInstalls--;
                 target.incoming.remove(this);
-                fail(e.getMessage());
+                fail(String.valueOf(e.getMessage()));
             }
         }
 
@@ -372,7 +373,7 @@ final class SimulatedNetwork {
             end(new TransportException(reason, null));
         }
 
-        private void end(TransportException thrown) {
+        private void end(@Nullable TransportException thrown) {
             if (!finished) {
                 finished = true;
                 body.close();
@@ -383,7 +384,7 @@ final class SimulatedNetwork {
 
         @Override
         public String toString() {
-            return "%s: snapshot in flight to %x".formatted(from, to).formatted(from, to);
+            return "%s: snapshot in flight to %x".formatted(from, to);
         }
     }
 
@@ -396,7 +397,11 @@ final class SimulatedNetwork {
 
         @Override
         public String toString() {
-            return transfer.from + " -> " + target + ": snapshot of " + transfer.bytes.length;
+            return transfer.from
+                    + " -> "
+                    + target
+                    + ": snapshot of "
+                    + requireNonNull(transfer.bytes).length;
         }
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.command.Command;
@@ -74,9 +76,7 @@ final class V2Workload {
 
         @Override
         public String toString() {
-            return "v2 workload at %s: %s"
-                    .formatted(incarnation, command)
-                    .formatted(incarnation, command);
+            return "v2 workload at %s: %s".formatted(incarnation, command);
         }
     }
 
@@ -106,7 +106,12 @@ final class V2Workload {
         V2Store store = leader.state().v2Store();
         for (Member member : leader.state().members()) {
             V2StoreHash hash =
-                    cluster.machine(member.id()).incarnation().node().state().v2Store().hash();
+                    requireNonNull(cluster.machine(member.id()))
+                            .incarnation()
+                            .node()
+                            .state()
+                            .v2Store()
+                            .hash();
             OptionalLong leaderHash = store.hash(hash.index());
             if (leaderHash.isPresent() && leaderHash.getAsLong() != hash.hash()) {
                 throw new InvariantViolationError(

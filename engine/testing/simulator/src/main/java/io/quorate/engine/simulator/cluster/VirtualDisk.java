@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.storage.StableStorage;
 import io.quorate.spi.storage.StorageException;
@@ -150,7 +152,7 @@ final class VirtualDisk {
             syncGeneration++;
             // An append made before the member learns of the failure goes to the rolled-back log.
             List<CompletableFuture<Void>> failed = pending.discardAll();
-            incarnation.log().rollBack();
+            requireNonNull(incarnation).log().rollBack();
             scheduler.schedule(latency(), incarnation, new WritesFailed(name, failed));
         } else {
             completeSync();

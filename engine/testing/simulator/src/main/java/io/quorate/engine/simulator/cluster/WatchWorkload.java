@@ -37,7 +37,10 @@ final class WatchWorkload {
     private static final class Watcher implements EventScheduler.Action {
         private final WatchWorkload workload;
         private final NodeIncarnation incarnation;
+
+        @SuppressWarnings("NullAway.Init")
         private WatchStream stream;
+
         private boolean scheduled;
 
         private Watcher(WatchWorkload workload, NodeIncarnation incarnation) {
@@ -87,7 +90,6 @@ final class WatchWorkload {
                     if (first <= machine.watchedRevision + 1) {
                         throw new InvariantViolationError(
                                 "the watch on %s at revision %d was canceled by a compaction at %d"
-                                        .formatted(incarnation, machine.watchedRevision, first)
                                         .formatted(incarnation, machine.watchedRevision, first));
                     }
                     machine.watchedRevision = first - 1;

@@ -4,6 +4,8 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +14,7 @@ import java.util.Objects;
 /** The content of a log, either as its user sees it or as it is on disk. */
 public final class LogImage {
     public final ArrayList<LogEntry> entries;
-    public LogIdentity identity;
+    public @Nullable LogIdentity identity;
     public HardState hardState;
     public long baseIndex;
     public long baseTerm;
@@ -35,7 +37,7 @@ public final class LogImage {
 
     public record Initialize(LogIdentity identity) implements Op {}
 
-    public record Append(List<LogEntry> entries, HardState hardState) implements Op {}
+    public record Append(List<LogEntry> entries, @Nullable HardState hardState) implements Op {}
 
     public record Compact(long index) implements Op {}
 

@@ -1,16 +1,10 @@
-package io.quorate.engine.raft.tracker;
+package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.raft.MemoryLogStorage;
-import io.quorate.engine.raft.ProposalDroppedException;
-import io.quorate.engine.raft.RaftConfig;
-import io.quorate.engine.raft.RaftLogger;
-import io.quorate.engine.raft.RawNode;
-import io.quorate.engine.raft.TestGroup;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.HardState;
@@ -325,32 +319,6 @@ class ReplicationTest {
         group.get(1).tick(1);
         group.stabilize();
         assertEquals("StateReplicate", group.get(1).status().progress().get(3L).state());
-    }
-
-    @Test
-    void inflightWindowWrapsAround() {
-        var window = new Inflights(10, 0);
-        for (long index = 1; index <= 10; index++) window.add(index, 5);
-        assertTrue(window.isFull());
-        assertThrows(IllegalStateException.class, () -> window.add(11, 5));
-        window.freeUpTo(0);
-        assertEquals(10, window.count());
-        window.freeUpTo(7);
-        assertEquals(3, window.count());
-        for (long index = 11; index <= 17; index++) window.add(index, 5);
-        assertTrue(window.isFull());
-        window.freeUpTo(16);
-        assertEquals(1, window.count());
-        window.freeUpTo(20);
-        assertEquals(0, window.count());
-
-        var bytes = new Inflights(10, 12);
-        bytes.add(1, 6);
-        assertFalse(bytes.isFull());
-        bytes.add(2, 60);
-        assertTrue(bytes.isFull());
-        bytes.freeUpTo(2);
-        assertFalse(bytes.isFull());
     }
 
     // ---- snapshots (Raft §7)

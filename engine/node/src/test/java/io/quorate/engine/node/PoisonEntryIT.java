@@ -1,4 +1,4 @@
-package io.quorate.engine.node.codec;
+package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
@@ -10,12 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
-import io.quorate.engine.node.Node;
-import io.quorate.engine.node.SimulatedLog;
-import io.quorate.engine.node.SimulatedStore;
-import io.quorate.engine.node.TestCluster;
-import io.quorate.engine.node.TestMember;
 import io.quorate.engine.node.apply.LogReplayer;
+import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;

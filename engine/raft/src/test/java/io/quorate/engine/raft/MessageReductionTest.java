@@ -1,4 +1,4 @@
-package io.quorate.engine.raft.protocol;
+package io.quorate.engine.raft;
 
 import static io.quorate.engine.raft.protocol.MessageType.APP;
 import static io.quorate.engine.raft.protocol.MessageType.APP_RESP;
@@ -8,7 +8,10 @@ import static io.quorate.engine.raft.protocol.MessageType.READ_INDEX_RESP;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.engine.raft.TestGroup;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -23,7 +23,7 @@ import java.util.logging.Logger;
  * Verifies that the simulator detects known bugs. {@code -Dsimulator.bugSeeds=N} runs N seeds for
  * each bug and prints how many detect it; {@code -Dsimulator.bugs=NAME,NAME} selects the bugs.
  */
-class BugTest {
+class InjectedBugTest {
     private static final int SEEDS = Integer.getInteger("simulator.bugSeeds", 0);
     private static final List<String> ONLY =
             Arrays.stream(System.getProperty("simulator.bugs", "").split(","))

@@ -1,13 +1,10 @@
-package io.quorate.engine.raft.tracker;
+package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.raft.ProposalDroppedException;
-import io.quorate.engine.raft.RaftRole;
-import io.quorate.engine.raft.TestGroup;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.MessageFactory;
@@ -18,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 
 /** Tests membership changes in a running group (Raft §6, dissertation §4). */
-class ActiveConfigTest {
+class MembershipChangeTest {
     private static ConfState conf(List<Long> voters, List<Long> learners) {
         return new ConfState(voters, learners, List.of(), List.of(), false);
     }

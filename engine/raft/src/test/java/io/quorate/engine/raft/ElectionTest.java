@@ -1,4 +1,4 @@
-package io.quorate.engine.raft.protocol;
+package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.raft.ProposalDroppedException;
-import io.quorate.engine.raft.RaftRole;
-import io.quorate.engine.raft.TestGroup;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

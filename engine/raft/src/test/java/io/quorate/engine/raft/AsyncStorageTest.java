@@ -1,15 +1,18 @@
-package io.quorate.engine.raft.protocol;
+package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.raft.MemoryLogStorage;
-import io.quorate.engine.raft.RaftConfig;
-import io.quorate.engine.raft.RaftLogger;
-import io.quorate.engine.raft.RaftRole;
-import io.quorate.engine.raft.RawNode;
-import io.quorate.engine.raft.TestGroup;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

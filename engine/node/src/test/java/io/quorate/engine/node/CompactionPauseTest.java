@@ -1,4 +1,4 @@
-package io.quorate.engine.node.config;
+package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 
@@ -8,9 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.SimulatedLog;
-import io.quorate.engine.node.SimulatedStore;
-import io.quorate.engine.node.TestMember;
+import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
 import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
 import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;

@@ -1,4 +1,4 @@
-package io.quorate.engine.node.config;
+package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.text;
@@ -8,9 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.SimulatedLog;
-import io.quorate.engine.node.SimulatedStore;
-import io.quorate.engine.node.TestMember;
+import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
