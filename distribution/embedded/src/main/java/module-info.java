@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Runs a server or a cluster inside the calling JVM. */
+@NullMarked
 module io.quorate.embedded {
     requires static transitive org.jspecify;
     requires io.quorate.engine.server;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Password hashing and authentication tokens. */
+@NullMarked
 module io.quorate.engine.auth {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.state;

@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * {@code bin/etcd}: builds the server configuration from flags, environment variables and YAML, and
  * runs the server.
  */
+@NullMarked
 module io.quorate.etcd {
     requires static transitive org.jspecify;
     requires ch.qos.logback.classic;
@@ -18,17 +21,11 @@ module io.quorate.etcd {
     requires org.snakeyaml.engine;
 
     // The log manager instantiates our configuration class by name.
-    exports io.quorate.etcd to
-            java.logging;
-    exports io.quorate.etcd.aot to
-            java.logging;
-    exports io.quorate.etcd.flags to
-            java.logging;
     exports io.quorate.etcd.logging to
             java.logging;
 
     provides ch.qos.logback.classic.spi.Configurator with
-            io.quorate.etcd.LogbackConfigurator;
+            io.quorate.etcd.logging.LogbackConfigurator;
     provides System.LoggerFinder with
             io.quorate.etcd.logging.JsonLoggerFinder;
 }

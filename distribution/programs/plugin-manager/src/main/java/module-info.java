@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** {@code etcd plugins}: lists, installs, verifies and removes plugins. */
+@NullMarked
 module io.quorate.plugins {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;

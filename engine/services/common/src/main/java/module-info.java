@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Audit logging and rate limits for client requests on every API. */
+@NullMarked
 module io.quorate.engine.service {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The web console, served under {@code /console}. */
+@NullMarked
 module io.quorate.engine.service.console {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;

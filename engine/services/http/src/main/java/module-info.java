@@ -1,6 +1,9 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * Plain HTTP endpoints: {@code /version}, {@code /health}, {@code /metrics} and the peer endpoints.
  */
+@NullMarked
 module io.quorate.engine.service.http {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;

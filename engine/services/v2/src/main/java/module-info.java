@@ -1,5 +1,8 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The etcd v2 API over HTTP. */
 @SuppressWarnings("module") // The digit is the API version, not a module version.
+@NullMarked
 module io.quorate.engine.service.v2 {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.http;
@@ -9,16 +12,40 @@ module io.quorate.engine.service.v2 {
     requires io.quorate.api.common;
 
     exports io.quorate.engine.service.v2;
-    exports io.quorate.engine.service.v2.auth;
-    exports io.quorate.engine.service.v2.cluster;
-    exports io.quorate.engine.service.v2.keys;
-    exports io.quorate.engine.service.v2.protocol;
 
     provides io.quorate.engine.service.extension.HttpExtension with
             io.quorate.engine.service.v2.V2Extension;
 
-    // Jersey instantiates and calls the resources by reflection.
+    // Jersey instantiates and calls the resources and filters by reflection.
     opens io.quorate.engine.service.v2 to
+            org.glassfish.hk2.api,
+            org.glassfish.hk2.locator,
+            org.glassfish.hk2.utilities,
+            org.glassfish.jersey.core.common,
+            org.glassfish.jersey.core.server,
+            org.glassfish.jersey.inject.hk2;
+    opens io.quorate.engine.service.v2.auth to
+            org.glassfish.hk2.api,
+            org.glassfish.hk2.locator,
+            org.glassfish.hk2.utilities,
+            org.glassfish.jersey.core.common,
+            org.glassfish.jersey.core.server,
+            org.glassfish.jersey.inject.hk2;
+    opens io.quorate.engine.service.v2.cluster to
+            org.glassfish.hk2.api,
+            org.glassfish.hk2.locator,
+            org.glassfish.hk2.utilities,
+            org.glassfish.jersey.core.common,
+            org.glassfish.jersey.core.server,
+            org.glassfish.jersey.inject.hk2;
+    opens io.quorate.engine.service.v2.keys to
+            org.glassfish.hk2.api,
+            org.glassfish.hk2.locator,
+            org.glassfish.hk2.utilities,
+            org.glassfish.jersey.core.common,
+            org.glassfish.jersey.core.server,
+            org.glassfish.jersey.inject.hk2;
+    opens io.quorate.engine.service.v2.protocol to
             org.glassfish.hk2.api,
             org.glassfish.hk2.locator,
             org.glassfish.hk2.utilities,

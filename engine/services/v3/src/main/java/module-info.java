@@ -1,5 +1,8 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The gRPC services of the etcd v3 API, for any {@code io.grpc} server. */
 @SuppressWarnings("module") // The digit is the API version, not a module version.
+@NullMarked
 module io.quorate.engine.service.v3 {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
@@ -11,7 +14,5 @@ module io.quorate.engine.service.v3 {
     requires io.quorate.engine.formats;
 
     exports io.quorate.engine.service.v3;
-    exports io.quorate.engine.service.v3.convert;
-    exports io.quorate.engine.service.v3.interceptor;
-    exports io.quorate.engine.service.v3.service;
+    exports io.quorate.engine.service.v3.config;
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -83,7 +84,7 @@ final class EmbeddedMember {
 
     /** Returns whether this member regards {@code leader} as its leader. Both must be running. */
     boolean follows(EmbeddedMember leader) {
-        return server.node().leader() == leader.server.node().memberId();
+        return running().node().leader() == leader.running().node().memberId();
     }
 
     void start() {
@@ -92,7 +93,7 @@ final class EmbeddedMember {
 
     void awaitReady(Duration timeout) {
         try {
-            server.ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            running().ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException(
                     config.name() + " did not become ready; see the server log", e);
@@ -110,5 +111,9 @@ final class EmbeddedMember {
         server.node().skipLeadershipTransfer();
         server.close();
         server = null;
+    }
+
+    private EtcdServer running() {
+        return Objects.requireNonNull(server, "the member is stopped");
     }
 }

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -47,6 +48,7 @@ public final class EmbeddedExtension implements ParameterResolver {
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return context.getStore(NAMESPACE)
                 .computeIfAbsent(
-                        parameter.getParameter().getType(), type -> FACTORIES.get(type).get());
+                        parameter.getParameter().getType(),
+                        type -> Objects.requireNonNull(FACTORIES.get(type)).get());
     }
 }

@@ -155,11 +155,11 @@ public final class Launcher {
             logArguments(arguments);
             return Optional.of(config);
         } catch (ShadowedVariableException e) {
-            log.fatal(e.getMessage(), "environment-variable", e.variable);
+            log.fatal(String.valueOf(e.getMessage()), "environment-variable", e.variable);
         } catch (ConfigException e) {
             logArguments(arguments);
             log.warn("failed to verify flags", "error", e);
-            if (e.getMessage().startsWith("--advertise-client-urls is required")) {
+            if (String.valueOf(e.getMessage()).startsWith("--advertise-client-urls is required")) {
                 log.warn("advertise client URLs are not set", "error", e);
             }
         }
@@ -201,7 +201,7 @@ public final class Launcher {
             server = EtcdServer.start(config);
         } catch (StartException | StorageException e) {
             // Operators need only the message; the stack trace is logged at debug level.
-            Object error = log.enabled(Log.Level.DEBUG) ? e : e.getMessage();
+            Object error = log.enabled(Log.Level.DEBUG) ? e : String.valueOf(e.getMessage());
             log.fatal("failed to start", "error", error);
             return EXIT_FAILURE;
         } catch (ConfigException e) {
@@ -234,8 +234,7 @@ public final class Launcher {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();
-        // PID 1 cannot be killed by a signal's default action, so container tools expect exit code
-        // 0.
+        // A signal's default action cannot kill PID 1, so container tools expect exit code 0.
         if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(EXIT_OK);
         SignalExit.reraise();
     }

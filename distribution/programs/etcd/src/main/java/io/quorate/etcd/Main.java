@@ -17,8 +17,7 @@ public final class Main {
     public static void main(String[] arguments) {
         NetworkDefaults.apply();
         JulConfig.install();
-        // Load classes while flags are parsed and storage opens. Subcommands do not start with a
-        // dash.
+        // Load classes while flags are parsed and storage opens, unless a subcommand is given.
         if (arguments.length == 0 || arguments[0].startsWith("-")) EtcdServer.preload();
         Launcher launcher =
                 new Launcher(

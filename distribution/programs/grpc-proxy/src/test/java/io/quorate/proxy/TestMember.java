@@ -17,7 +17,7 @@ import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.v3.V3Services;
-import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

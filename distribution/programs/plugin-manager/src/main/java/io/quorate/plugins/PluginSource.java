@@ -234,7 +234,7 @@ record PluginSource(
                                     repositories,
                                     checksum.isEmpty() ? null : quarantine);
         } catch (InvocationTargetException e) {
-            throw new IOException(String.valueOf(e.getCause().getMessage()), e);
+            throw new IOException(String.valueOf(e.getTargetException().getMessage()), e);
         } catch (ReflectiveOperationException e) {
             throw new IOException(
                     "incompatible Maven Resolver libraries in " + libraries + ": " + e, e);

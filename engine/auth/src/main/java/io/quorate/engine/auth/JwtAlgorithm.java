@@ -32,18 +32,18 @@ enum JwtAlgorithm {
     final Family family;
 
     /** The curve size in bits for ECDSA, otherwise 0. */
-    final int size;
+    final int curveBits;
 
-    JwtAlgorithm(String jwsName, Family family, int size) {
+    JwtAlgorithm(String jwsName, Family family, int curveBits) {
         this.jwsName = jwsName;
         this.family = family;
-        this.size = size;
+        this.curveBits = curveBits;
     }
 
     static Optional<JwtAlgorithm> of(String jwsName) {
-        for (JwtAlgorithm method : values()) {
-            if (method.jwsName.equals(jwsName)) {
-                return Optional.of(method);
+        for (JwtAlgorithm algorithm : values()) {
+            if (algorithm.jwsName.equals(jwsName)) {
+                return Optional.of(algorithm);
             }
         }
         return Optional.empty();

@@ -50,14 +50,14 @@ final class JwtKeys {
     private final Optional<JWSSigner> signer;
     private final JWSVerifier verifier;
 
-    private JwtKeys(JwtAlgorithm method, Optional<JWSSigner> signer, JWSVerifier verifier) {
+    private JwtKeys(JwtAlgorithm algorithm, Optional<JWSSigner> signer, JWSVerifier verifier) {
         this.header =
-                new JWSHeader.Builder(JWSAlgorithm.parse(method.jwsName))
+                new JWSHeader.Builder(JWSAlgorithm.parse(algorithm.jwsName))
                         .type(JOSEObjectType.JWT)
                         // Keeps etcd's field order.
                         .parsedBase64URL(
                                 Base64URL.encode(
-                                        "{\"alg\":\"" + method.jwsName + "\",\"typ\":\"JWT\"}"))
+                                        "{\"alg\":\"" + algorithm.jwsName + "\",\"typ\":\"JWT\"}"))
                         .build();
         this.signer = signer;
         this.verifier = verifier;
@@ -68,46 +68,45 @@ final class JwtKeys {
      *
      * @param privateKey PEM, or the raw secret for HMAC; may be empty
      * @param publicKey PEM; may be empty
-     * @throws IllegalArgumentException if there is no key, a key does not suit the method, or the
-     *     keys do not match; with etcd's message where it has one
+     * @throws IllegalArgumentException if there is no key, a key does not suit the algorithm, or
+     *     the keys do not match; with etcd's message where it has one
      */
-    static JwtKeys of(JwtAlgorithm method, byte[] privateKey, byte[] publicKey) {
+    static JwtKeys of(JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
         try {
-            return method.family == JwtAlgorithm.Family.HMAC
-                    ? secret(method, privateKey)
-                    : pair(method, privateKey, publicKey);
+            return algorithm.family == JwtAlgorithm.Family.HMAC
+                    ? fromSecret(algorithm, privateKey)
+                    : fromKeyPair(algorithm, privateKey, publicKey);
         } catch (IOException | GeneralSecurityException | JOSEException e) {
             throw new IllegalArgumentException("auth: " + e.getMessage(), e);
         }
     }
 
-    private static JwtKeys secret(JwtAlgorithm method, byte[] bytes) throws JOSEException {
+    private static JwtKeys fromSecret(JwtAlgorithm algorithm, byte[] bytes) throws JOSEException {
         if (bytes.length == 0) {
             throw new IllegalArgumentException("auth: missing key data");
         }
-        // etcd accepts secrets of any length. HMAC pads short keys with zeros (RFC 2104, section
-        // 2),
-        // so padding them here does not change the signature.
+        // etcd accepts secrets of any length. HMAC pads short keys with zeros (RFC 2104,
+        // section 2), so padding them here does not change the signature.
         byte[] key = Arrays.copyOf(bytes, Math.max(bytes.length, PADDED_SECRET_BYTES));
-        return new JwtKeys(method, Optional.of(new MACSigner(key)), new MACVerifier(key));
+        return new JwtKeys(algorithm, Optional.of(new MACSigner(key)), new MACVerifier(key));
     }
 
-    private static JwtKeys pair(JwtAlgorithm method, byte[] privateKey, byte[] publicKey)
+    private static JwtKeys fromKeyPair(JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey)
             throws IOException, GeneralSecurityException, JOSEException {
         if (privateKey.length == 0 && publicKey.length == 0) {
             throw new IllegalArgumentException("auth: missing key data");
         }
         PublicKey verificationKey =
                 publicKey.length > 0
-                        ? requireKeyType(method, PUBLIC, Pem.publicKey(PUBLIC, publicKey))
-                        : requireKeyType(method, PRIVATE, derivePublicKey(privateKey));
+                        ? requireKeyType(algorithm, PUBLIC, Pem.publicKey(PUBLIC, publicKey))
+                        : requireKeyType(algorithm, PRIVATE, derivePublicKey(privateKey));
         if (privateKey.length == 0) {
-            return new JwtKeys(method, Optional.empty(), verifier(verificationKey));
+            return new JwtKeys(algorithm, Optional.empty(), verifier(verificationKey));
         }
         PrivateKey signingKey =
-                requireKeyType(method, PRIVATE, Pem.privateKey(PRIVATE, privateKey));
+                requireKeyType(algorithm, PRIVATE, Pem.privateKey(PRIVATE, privateKey));
         JwtKeys keys =
-                new JwtKeys(method, Optional.of(signer(signingKey)), verifier(verificationKey));
+                new JwtKeys(algorithm, Optional.of(signer(signingKey)), verifier(verificationKey));
         if (!keys.verify(keys.sign(new Payload("{}")))) {
             throw new IllegalArgumentException("auth: public and private keys don't match");
         }
@@ -125,14 +124,14 @@ final class JwtKeys {
                                         + " pub-key=PUB"));
     }
 
-    private static <K extends Key> K requireKeyType(JwtAlgorithm method, String name, K key)
+    private static <K extends Key> K requireKeyType(JwtAlgorithm algorithm, String name, K key)
             throws GeneralSecurityException {
         boolean matches =
-                switch (method.family) {
+                switch (algorithm.family) {
                     case RSA, RSA_PSS -> key instanceof RSAKey;
                     case EC ->
                             key instanceof ECKey ec
-                                    && ec.getParams().getOrder().bitLength() == method.size;
+                                    && ec.getParams().getOrder().bitLength() == algorithm.curveBits;
                     case ED ->
                             key instanceof EdECKey ed
                                     && ed.getParams()
@@ -141,7 +140,8 @@ final class JwtKeys {
                     case HMAC -> false;
                 };
         if (!matches) {
-            throw new GeneralSecurityException(name + " is not a valid key for " + method.jwsName);
+            throw new GeneralSecurityException(
+                    name + " is not a valid key for " + algorithm.jwsName);
         }
         return key;
     }

@@ -113,7 +113,9 @@ public final class ConfigFile {
                     "error converting YAML to JSON: yaml: " + path + position + ": " + problem);
         } catch (YamlEngineException e) {
             throw new ConfigException(
-                    "error converting YAML to JSON: yaml: " + e.getMessage().replace('\n', ' '), e);
+                    "error converting YAML to JSON: yaml: "
+                            + String.valueOf(e.getMessage()).replace('\n', ' '),
+                    e);
         }
     }
 

@@ -7,6 +7,7 @@ import io.quorate.engine.server.config.ServerConfig.Feature;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -117,7 +118,8 @@ public final class FeatureGates {
      * @param text a syntactically valid flag value
      */
     public static boolean isEnabled(String gate, String text) {
-        return nonDefault(text).getOrDefault(gate, DEFAULTS.get(gate));
+        return nonDefault(text)
+                .getOrDefault(gate, Objects.requireNonNull(DEFAULTS.get(gate), gate));
     }
 
     private static boolean parseEnabled(String gate, String value) {

@@ -34,12 +34,20 @@ final class JsonLogger implements System.Logger {
     }
 
     @Override
-    public void log(Level level, ResourceBundle bundle, String message, Throwable thrown) {
+    public void log(
+            Level level,
+            @Nullable ResourceBundle bundle,
+            @Nullable String message,
+            @Nullable Throwable thrown) {
         if (isLoggable(level)) write(level, localized(bundle, message), Map.of(), thrown);
     }
 
     @Override
-    public void log(Level level, ResourceBundle bundle, String format, Object... parameters) {
+    public void log(
+            Level level,
+            @Nullable ResourceBundle bundle,
+            @Nullable String format,
+            Object @Nullable ... parameters) {
         if (!isLoggable(level)) return;
         if (parameters != null
                 && parameters.length == 1
@@ -50,9 +58,12 @@ final class JsonLogger implements System.Logger {
         }
     }
 
-    private void write(Level level, String message, Map<?, ?> fields, Throwable thrown) {
+    private void write(
+            Level level, @Nullable String message, Map<?, ?> fields, @Nullable Throwable thrown) {
         LoggingEventBuilder event = logger.atLevel(translate(level)).setCause(thrown);
-        fields.forEach((key, value) -> event.addKeyValue(String.valueOf(key), value));
+        for (Map.Entry<?, ?> field : fields.entrySet()) {
+            event = event.addKeyValue(String.valueOf(field.getKey()), field.getValue());
+        }
         event.log(message);
     }
 
@@ -65,7 +76,8 @@ final class JsonLogger implements System.Logger {
         };
     }
 
-    private static String localized(@Nullable ResourceBundle bundle, @Nullable String key) {
+    private static @Nullable String localized(
+            @Nullable ResourceBundle bundle, @Nullable String key) {
         return bundle != null && key != null && bundle.containsKey(key)
                 ? bundle.getString(key)
                 : key;
@@ -75,7 +87,8 @@ final class JsonLogger implements System.Logger {
      * Formats a message, or returns it unchanged if it is not a valid {@link MessageFormat}
      * pattern.
      */
-    private static String formatted(@Nullable String format, Object... parameters) {
+    private static @Nullable String formatted(
+            @Nullable String format, Object @Nullable ... parameters) {
         if (format == null || parameters == null || parameters.length == 0) return format;
         try {
             return MessageFormat.format(format, parameters);

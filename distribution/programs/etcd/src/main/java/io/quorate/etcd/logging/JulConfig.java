@@ -9,9 +9,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.logging.LogManager;
 
 /**
- * The configuration of {@code java.util.logging}, to which some libraries write: everything goes to
- * {@link SLF4JBridgeHandler}. The log manager makes one when it starts, by the name in a system
- * property; so a process whose libraries log nothing never starts it.
+ * Routes {@code java.util.logging}, which some libraries use, to {@link SLF4JBridgeHandler}.
+ *
+ * <p>The log manager instantiates this class, named in a system property, when it initializes. A
+ * process in which no library logs therefore avoids the cost of initializing it.
  */
 public final class JulConfig {
     /** Called by the log manager in place of reading its configuration file. */

@@ -32,8 +32,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The process log, in the format of etcd's: one line per event, JSON by default, with level,
- * timestamp, caller, message and fields. External tools and tests wait for specific messages.
+ * The process log, in etcd's format: one line per event, JSON by default, with level, timestamp,
+ * caller, message and fields. External tools and tests wait for specific messages.
  *
  * <p>Repeated messages are sampled: within each second, the first 100 are written, and then every
  * 100th. Each line is a single write, so lines from processes that share a pipe do not interleave.
@@ -56,7 +56,7 @@ public final class Log {
      *
      * @param standardError the stream for the outputs {@code default} and {@code stderr}
      */
-    public Log(LoggerContext context, OutputStream standardError) {
+    Log(LoggerContext context, OutputStream standardError) {
         this.context = context;
         this.standardError = standardError;
         apply(new Settings(Level.INFO, Format.JSON), List.of(standardError));
@@ -131,7 +131,9 @@ public final class Log {
     }
 
     private static void log(LoggingEventBuilder event, String message, Object... fields) {
-        LogFields.of(fields).forEach(event::addKeyValue);
+        for (var field : LogFields.of(fields).entrySet()) {
+            event = event.addKeyValue(field.getKey(), field.getValue());
+        }
         event.log(message);
     }
 
@@ -165,7 +167,7 @@ public final class Log {
                             Path.of(target),
                             rotation.get(),
                             InstantSource.system(),
-                            task -> Thread.ofPlatform().name("tidy-logs").start(task));
+                            task -> Thread.ofPlatform().name("log-rotation-cleanup").start(task));
                 } catch (IOException e) {
                     throw new ConfigException(
                             "open sink \""

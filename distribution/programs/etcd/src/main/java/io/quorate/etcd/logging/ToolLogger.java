@@ -28,12 +28,19 @@ final class ToolLogger implements System.Logger {
 
     @Override
     public void log(
-            Level level, ResourceBundle bundle, String message, @Nullable Throwable thrown) {
+            Level level,
+            @Nullable ResourceBundle bundle,
+            String message,
+            @Nullable Throwable thrown) {
         if (isLoggable(level)) print(level, message + (thrown == null ? "" : ": " + thrown));
     }
 
     @Override
-    public void log(Level level, ResourceBundle bundle, String format, Object... parameters) {
+    public void log(
+            Level level,
+            @Nullable ResourceBundle bundle,
+            String format,
+            Object @Nullable ... parameters) {
         if (!isLoggable(level)) return;
         if (parameters == null || parameters.length == 0) print(level, format);
         else if (format.indexOf('{') >= 0) print(level, MessageFormat.format(format, parameters));

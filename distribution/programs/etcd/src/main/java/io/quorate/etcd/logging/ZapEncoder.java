@@ -10,6 +10,8 @@ import io.quorate.api.common.Redaction;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.etcd.format.GoDurations;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -107,14 +109,14 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         return event.getLevel().toString().toLowerCase(Locale.ROOT);
     }
 
-    /** Libraries are named. Of our own loggers only Raft's is, as in etcd. */
+    /** Returns the {@code logger} field, which is set for libraries and, as in etcd, for Raft. */
     private static Optional<String> loggerName(ILoggingEvent event) {
         String name = event.getLoggerName();
         if (name.equals(RAFT_LOGGER)) return Optional.of("raft");
         return name.startsWith(Log.SERVER_LOGGER) ? Optional.empty() : Optional.of(name);
     }
 
-    /** Returns the key-value pairs, the exception, and from level error on its stack trace. */
+    /** Returns the key-value pairs, the exception and, at error level, its stack trace. */
     private static Map<String, Object> fields(ILoggingEvent event) {
         Map<String, Object> fields = new LinkedHashMap<>();
         if (event.getKeyValuePairs() != null) {
@@ -128,8 +130,9 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         for (Object value : fields.values()) {
             if (failure == null && value instanceof Throwable field) failure = field;
         }
-        boolean traced = failure != null && !(failure instanceof ConfigException);
-        if (traced && event.getLevel().isGreaterOrEqual(Level.ERROR)) {
+        if (failure != null
+                && !(failure instanceof ConfigException)
+                && event.getLevel().isGreaterOrEqual(Level.ERROR)) {
             StringWriter trace = new StringWriter();
             failure.printStackTrace(new PrintWriter(trace));
             fields.put("stacktrace", trace.toString().stripTrailing());
@@ -137,10 +140,10 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         return fields;
     }
 
-    private static JsonWriter json(JsonWriter json, Object value) {
+    private static JsonWriter json(JsonWriter json, @Nullable Object value) {
         return switch (value) {
             case null -> json.nullValue();
-            case Boolean truth -> json.value(truth);
+            case Boolean bool -> json.value(bool);
             case Double number -> json.value(number);
             case Float number -> json.value(number);
             case Number number -> json.value(number.longValue());

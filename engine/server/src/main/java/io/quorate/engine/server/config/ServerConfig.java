@@ -13,7 +13,7 @@ import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.RequestLimit;
-import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.nio.file.Path;
 import java.time.Duration;

@@ -33,7 +33,7 @@ import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.V3Services;
-import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;

@@ -32,7 +32,7 @@ public record ClientInfo(String address, String certificate) {
         return new ClientInfo(formatAddress(address), name);
     }
 
-    private static String formatAddress(SocketAddress address) {
+    private static String formatAddress(@Nullable SocketAddress address) {
         if (!(address instanceof InetSocketAddress inet) || inet.isUnresolved()) return "";
         String host = inet.getAddress().getHostAddress();
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + inet.getPort();

@@ -77,7 +77,7 @@ final class QueryDispatcher {
                     switch (e instanceof CompletionException ? e.getCause() : e) {
                         case ConsoleException rejected -> rejected;
                         case EtcdException etcd -> ConsoleException.of(etcd.error());
-                        default -> throw e;
+                        case null, default -> throw e;
                     };
             audit(request, arguments, caller, rejection.status, rejection.getMessage());
             throw rejection;

@@ -21,6 +21,7 @@ import java.lang.System.Logger.Level;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
@@ -246,7 +247,7 @@ final class HealthEndpoints implements HttpService {
         try {
             node.readBarrier().join();
         } catch (CompletionException e) {
-            return e.getCause().getMessage();
+            return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
         }
         return serializableRead();
     }
@@ -256,7 +257,7 @@ final class HealthEndpoints implements HttpService {
             node.state().range(ANY_KEY);
             return "";
         } catch (EtcdException e) {
-            return e.getMessage();
+            return e.error().message();
         }
     }
 

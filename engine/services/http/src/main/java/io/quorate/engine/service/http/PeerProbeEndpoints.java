@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
@@ -87,7 +88,7 @@ final class PeerProbeEndpoints implements HttpService {
                     request,
                     response,
                     Status.INTERNAL_SERVER_ERROR_500,
-                    "failed linearized read: " + e.getCause().getMessage());
+                    "failed linearized read: " + Objects.requireNonNull(e.getCause()).getMessage());
             return;
         }
         response.header(TEXT);

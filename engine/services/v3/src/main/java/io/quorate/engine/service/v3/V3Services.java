@@ -10,6 +10,7 @@ import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.concurrency.ElectionService;
 import io.quorate.engine.service.v3.concurrency.LockQueue;
 import io.quorate.engine.service.v3.concurrency.LockService;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AdmissionInterceptor;
 import io.quorate.engine.service.v3.interceptor.AuditInterceptor;
@@ -26,7 +27,6 @@ import io.quorate.engine.service.v3.service.KvService;
 import io.quorate.engine.service.v3.service.LeaseService;
 import io.quorate.engine.service.v3.service.MaintenanceService;
 import io.quorate.engine.service.v3.service.ReadMetrics;
-import io.quorate.engine.service.v3.service.ServiceSettings;
 import io.quorate.engine.service.v3.watch.WatchService;
 
 import java.time.InstantSource;

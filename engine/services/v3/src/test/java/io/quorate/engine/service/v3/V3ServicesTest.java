@@ -39,7 +39,7 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -5,6 +5,7 @@ import io.quorate.api.http.ResponseHead;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * A request failure that is reported to the browser as an HTTP error. Expected, so it has no stack
@@ -19,6 +20,11 @@ public final class ConsoleException extends RuntimeException {
     public ConsoleException(int status, String message) {
         super(message, null, false, false);
         this.status = status;
+    }
+
+    @Override
+    public String getMessage() {
+        return Objects.requireNonNull(super.getMessage());
     }
 
     public static ConsoleException notFound() {

@@ -145,7 +145,7 @@ public final class MembersResource {
                                 ? new HttpStatusException(410, "Member permanently removed: " + hex)
                                 : new HttpStatusException(404, "No such member: " + hex);
                 case BAD_MEMBER_URLS, UNPAIRED_SURROGATE ->
-                        new HttpStatusException(400, rejected.getMessage());
+                        new HttpStatusException(400, rejected.error().message());
                 default -> rejected;
             };
         }
@@ -161,7 +161,7 @@ public final class MembersResource {
         try {
             return RequestValidator.peerUrls(urls);
         } catch (InvalidValueException e) {
-            throw new HttpStatusException(400, e.getMessage());
+            throw new HttpStatusException(400, String.valueOf(e.getMessage()));
         }
     }
 

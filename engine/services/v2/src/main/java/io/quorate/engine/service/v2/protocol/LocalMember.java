@@ -107,7 +107,7 @@ public final class LocalMember {
                             case PATH_TOO_LONG, UNPAIRED_SURROGATE -> RequestError.INVALID_FORM;
                             default -> RequestError.RAFT;
                         };
-                throw KeyException.request(error, rejected.getMessage());
+                throw KeyException.request(error, rejected.error().message());
             }
             throw e;
         }

@@ -25,6 +25,8 @@ import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 
 /**
@@ -242,7 +244,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         /**
          * Waits for the first events of a watch. Returns null if its start revision is compacted.
          */
-        private WatchMessage.Events firstEvents(WatchQuery query) {
+        private WatchMessage.@Nullable Events firstEvents(WatchQuery query) {
             try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
                 stream.create(0, query);
                 WatchMessage message = next(stream);

@@ -8,6 +8,7 @@ import io.quorate.spi.storage.StorageException;
 
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
 /** Maps failures to gRPC statuses with the exact codes and messages that etcd clients match on. */
@@ -18,7 +19,7 @@ public final class GrpcStatuses {
     private GrpcStatuses() {}
 
     public static Status status(EtcdError error) {
-        return STATUSES.get(error);
+        return Objects.requireNonNull(STATUSES.get(error));
     }
 
     /**

@@ -11,6 +11,8 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +66,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    private EtcdError check(MethodDescriptor<?, ?> method, Metadata headers) {
+    private @Nullable EtcdError check(MethodDescriptor<?, ?> method, Metadata headers) {
         if (!capable.getAsBoolean()) {
             return EtcdError.NOT_CAPABLE;
         }
@@ -82,7 +84,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         return "true".equals(headers.get(HAS_LEADER));
     }
 
-    private static String decodeUtf8(byte[] raw) {
+    private static @Nullable String decodeUtf8(byte[] raw) {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(raw)).toString();
         } catch (CharacterCodingException e) {

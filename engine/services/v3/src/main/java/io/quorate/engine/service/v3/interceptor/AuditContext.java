@@ -12,10 +12,10 @@ import java.util.function.BiConsumer;
  * context only if auditing is enabled.
  */
 public final class AuditContext {
-    static final Context.Key<AuditContext> KEY = Context.key("call-notes");
+    static final Context.Key<AuditContext> KEY = Context.key("audit-context");
 
     private final BiConsumer<Object, Status> streamAuditor;
-    private volatile String user;
+    private volatile @Nullable String user;
 
     /**
      * Creates the context.

@@ -77,7 +77,7 @@ public final class AuditInterceptor implements ServerInterceptor {
         private final Context context;
         private final AtomicBoolean completed = new AtomicBoolean();
         volatile @Nullable Q request;
-        private volatile A response;
+        private volatile @Nullable A response;
 
         AuditedCall(ServerCall<Q, A> call, Context context) {
             super(call);
@@ -105,7 +105,7 @@ public final class AuditInterceptor implements ServerInterceptor {
          *
          * @param message the request; null if the call ended before it arrived
          */
-        private void audit(Object message, Status status) {
+        private void audit(@Nullable Object message, Status status) {
             String method = getMethodDescriptor().getFullMethodName();
             if (!trail.shouldAudit(RequestInspector.isWrite(method, message), isDenied(status))) {
                 return;

@@ -11,6 +11,8 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.model.Caller;
 
+import org.jspecify.annotations.Nullable;
+
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Iterator;
@@ -74,7 +76,7 @@ public final class AuthInterceptor implements ServerInterceptor {
         return next.startCall(call, headers);
     }
 
-    private static String token(Metadata headers) {
+    private static @Nullable String token(Metadata headers) {
         String token = first(headers, TOKEN_HEADER);
         if (token == null) {
             token = first(headers, AUTHORIZATION_HEADER);
@@ -82,7 +84,7 @@ public final class AuthInterceptor implements ServerInterceptor {
         return token != null && token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
     }
 
-    private static String first(Metadata headers, Metadata.Key<String> key) {
+    private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {
         Iterable<String> values = headers.getAll(key);
         if (values == null) {
             return null;

@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
@@ -62,7 +63,9 @@ public final class MetricsInterceptor implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        MethodMetrics methodMetrics = byMethod.get(call.getMethodDescriptor().getFullMethodName());
+        MethodMetrics methodMetrics =
+                Objects.requireNonNull(
+                        byMethod.get(call.getMethodDescriptor().getFullMethodName()));
         methodMetrics.started.increment();
         MeteredCall<Q, A> metered = new MeteredCall<>(call, methodMetrics, nanoClock.getAsLong());
         return new SimpleForwardingServerCallListener<>(next.startCall(metered, headers)) {

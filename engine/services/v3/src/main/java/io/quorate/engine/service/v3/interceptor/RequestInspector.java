@@ -46,6 +46,8 @@ import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -90,7 +92,7 @@ final class RequestInspector {
      * @param method the full gRPC method name
      * @param request null if the call ended before the request arrived
      */
-    static boolean isWrite(String method, Object request) {
+    static boolean isWrite(String method, @Nullable Object request) {
         return switch (request) {
             case TxnRequest txn -> ops(txn).anyMatch(op -> !op.hasRequestRange());
             case AlarmRequest alarm -> alarm.getAction() != AlarmRequest.AlarmAction.GET;
@@ -135,11 +137,11 @@ final class RequestInspector {
      *
      * @param request null if the call ended before the request arrived
      */
-    static AuditTargets targets(Object request) {
+    static AuditTargets targets(@Nullable Object request) {
         return targets(request, new AuditTargets());
     }
 
-    private static AuditTargets targets(Object request, AuditTargets targets) {
+    private static AuditTargets targets(@Nullable Object request, AuditTargets targets) {
         return switch (request) {
             case RangeRequest range -> keys(targets, range.getKey(), range.getRangeEnd());
             case PutRequest put -> key(targets, put.getKey());
@@ -171,7 +173,7 @@ final class RequestInspector {
         };
     }
 
-    private static AuditTargets authTargets(Object request, AuditTargets targets) {
+    private static AuditTargets authTargets(@Nullable Object request, AuditTargets targets) {
         return switch (request) {
             case AuthenticateRequest login -> targets.add("user", login.getName());
             case AuthUserAddRequest add -> targets.add("user", add.getName());

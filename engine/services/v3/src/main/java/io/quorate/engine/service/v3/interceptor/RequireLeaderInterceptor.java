@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -88,7 +89,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
 
     private synchronized void remove(GuardedCall<?, ?> call) {
         if (calls.remove(call) && calls.isEmpty()) {
-            periodicCheck.cancel(false);
+            Objects.requireNonNull(periodicCheck).cancel(false);
             periodicCheck = null;
         }
     }

@@ -16,6 +16,7 @@ import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.service.v3.convert.Responses;

@@ -27,6 +27,7 @@ import io.quorate.api.proto.StatusResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;

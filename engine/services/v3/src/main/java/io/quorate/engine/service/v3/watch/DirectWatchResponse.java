@@ -99,7 +99,7 @@ record DirectWatchResponse(
         return KV_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(bytes.length) + bytes.length;
     }
 
-    private byte[] prevKv(WatchEvent event) {
+    private byte @Nullable [] prevKv(WatchEvent event) {
         return includePrevKv ? event.previousKeyValue() : null;
     }
 

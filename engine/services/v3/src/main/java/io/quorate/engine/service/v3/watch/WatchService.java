@@ -11,9 +11,9 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.service.v3.service.ServiceSettings;
 import io.quorate.engine.state.watch.WatchHub;
 
 import java.lang.System.Logger.Level;

@@ -29,7 +29,7 @@ import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

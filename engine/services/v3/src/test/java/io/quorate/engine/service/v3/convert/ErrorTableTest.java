@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * Clients match errors by code and message. {@code errors.tsv} lists both as etcd 3.7 sends them.
  */
 final class ErrorTableTest {
-    private static final String TABLE = "/io/quorate/engine/service/v3/errors.tsv";
+    private static final String TABLE = "/io/quorate/engine/service/v3/convert/errors.tsv";
 
     @ParameterizedTest(name = "{0} {1}")
     @CsvFileSource(resources = TABLE, delimiter = '\t')

@@ -56,6 +56,7 @@ import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -28,6 +28,7 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 

@@ -26,6 +26,7 @@ import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -33,6 +33,7 @@ import io.quorate.api.proto.MoveLeaderResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -21,6 +21,7 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -20,6 +20,7 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

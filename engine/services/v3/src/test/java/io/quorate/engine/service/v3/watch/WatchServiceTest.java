@@ -28,7 +28,7 @@ import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
-import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.state.watch.WatchHub;
 
 import org.junit.jupiter.api.AfterEach;

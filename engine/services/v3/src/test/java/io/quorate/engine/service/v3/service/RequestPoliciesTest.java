@@ -43,6 +43,7 @@ import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 
@@ -61,7 +62,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Tests audit logging and rate limiting of gRPC calls. */
 @Timeout(120)
-class OversightTest {
+class RequestPoliciesTest {
     private static final String SECRET = "secret";
 
     private final BlockingQueue<AuditRecord> records = new LinkedBlockingQueue<>();

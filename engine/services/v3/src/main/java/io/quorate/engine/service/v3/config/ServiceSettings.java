@@ -1,4 +1,4 @@
-package io.quorate.engine.service.v3.service;
+package io.quorate.engine.service.v3.config;
 
 import io.quorate.engine.auth.Passwords;
 

@@ -1,17 +1,15 @@
-package io.quorate.etcd;
+package io.quorate.etcd.logging;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
-import io.quorate.etcd.logging.Log;
-
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 
 /**
- * Gives Logback the initial configuration of {@link Log}. Logback finds this class as a service,
- * and then neither searches for nor parses an XML configuration.
+ * Applies the initial configuration of {@link Log}. Logback loads this class as a service and then
+ * skips the search for an XML configuration.
  */
 public final class LogbackConfigurator extends ContextAwareBase implements Configurator {
     @Override
