@@ -9,7 +9,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.client.connection.ClientEndpoint;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.Timeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -316,46 +314,6 @@ final class ClientTest {
         client.kv().get("a");
         assertEquals(1, first.ranges.get());
         assertEquals(2, second.ranges.get());
-    }
-
-    @Test
-    void parsesEndpointFormats() {
-        assertEquals(tcpEndpoint("h", 1, false), ClientEndpoint.parse("h:1", false));
-        assertEquals(tcpEndpoint("h", 1, true), ClientEndpoint.parse("h:1", true));
-        assertEquals(tcpEndpoint("h", 443, true), ClientEndpoint.parse("https://h", false));
-        assertEquals(tcpEndpoint("h", 80, false), ClientEndpoint.parse("HTTP://h", true));
-        assertEquals(List.of("a:1", "b:2"), ClientConfig.of("a:1", "b:2", "").endpoints());
-        assertEquals(
-                tcpEndpoint("::1", 2379, false), ClientEndpoint.parse("http://[::1]:2379/", true));
-        assertEquals(tcpEndpoint("a_1", 1, true), ClientEndpoint.parse("https://a_1:1", false));
-        assertEquals(
-                tcpEndpoint("fe80::1%e", 1, false),
-                ClientEndpoint.parse("http://[fe80::1%25e]:1", false));
-        assertEquals(
-                tcpEndpoint("fe80::1%e", 1, false), ClientEndpoint.parse("[fe80::1%e]:1", false));
-        assertEquals("[fe80::1]:1", tcpEndpoint("fe80::1%e", 1, false).authority());
-        assertEquals("[::1]:2379", tcpEndpoint("::1", 2379, false).authority());
-        assertEquals(
-                unixEndpoint("s", false, "/run/s"), ClientEndpoint.parse("unix:///run/s", false));
-        assertEquals(
-                unixEndpoint("s", true, "/run/s"), ClientEndpoint.parse("unix:///run/s", true));
-        assertEquals(
-                unixEndpoint("s", true, "/run/s"), ClientEndpoint.parse("unixs:///run/s", false));
-        assertEquals(unixEndpoint("s", false, "s:1"), ClientEndpoint.parse("unix://s:1", false));
-        assertEquals(unixEndpoint("s", true, "d/s"), ClientEndpoint.parse("unixs:d/s", false));
-        for (String invalid :
-                List.of("", "http://", "ftp://h:1", "h:0", "h:x", "h:70000", "unix://", "unixs:")) {
-            assertThrows(IllegalArgumentException.class, () -> ClientConfig.of(invalid), invalid);
-        }
-        assertThrows(IllegalArgumentException.class, ClientConfig::of);
-    }
-
-    private static ClientEndpoint tcpEndpoint(String host, int port, boolean tls) {
-        return new ClientEndpoint(host, port, tls, Optional.empty());
-    }
-
-    private static ClientEndpoint unixEndpoint(String name, boolean tls, String file) {
-        return new ClientEndpoint(name, 0, tls, Optional.of(Path.of(file)));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.quorate.fuzz;
 
+import static java.util.Objects.requireNonNull;
+
 import com.sun.management.ThreadMXBean;
 
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -50,7 +52,8 @@ final class FuzzHarness {
                 ReflectionSupport.findMethod(method.getDeclaringClass(), name)
                         .orElseThrow(() -> new AssertionError("missing method " + name + "()"));
         List<byte[]> seeds = new ArrayList<>();
-        for (Object seed : (List<?>) ReflectionSupport.invokeMethod(source, instance)) {
+        for (Object seed :
+                (List<?>) requireNonNull(ReflectionSupport.invokeMethod(source, instance))) {
             seeds.add(
                     seed instanceof String text
                             ? text.getBytes(StandardCharsets.UTF_8)

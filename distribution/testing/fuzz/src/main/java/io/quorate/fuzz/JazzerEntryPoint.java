@@ -1,8 +1,12 @@
 package io.quorate.fuzz;
 
+import static java.util.Objects.requireNonNull;
+
+import org.jspecify.annotations.Nullable;
+
 /** The class that Jazzer runs. It delegates to one {@link FuzzTarget}. */
 public final class JazzerEntryPoint {
-    private static FuzzHarness harness;
+    private static @Nullable FuzzHarness harness;
 
     private JazzerEntryPoint() {}
 
@@ -14,6 +18,6 @@ public final class JazzerEntryPoint {
 
     /** Runs one input. */
     public static void fuzzerTestOneInput(byte[] input) {
-        harness.run(input);
+        requireNonNull(harness).run(input);
     }
 }

@@ -15,12 +15,11 @@ import java.util.Optional;
  *
  * @param host the host name or IP address, without brackets. For a Unix domain socket, the name
  *     that the server's certificate must match: the file name up to the first colon
- * @param parsePort 1 to 65535; 0 for a Unix domain socket
+ * @param port 1 to 65535; 0 for a Unix domain socket
  * @param tls whether the connection uses TLS
- * @param parseUnixSocket the path of the Unix domain socket; empty for TCP
+ * @param unixSocket the path of the Unix domain socket; empty for TCP
  */
-public record ClientEndpoint(
-        String host, int parsePort, boolean tls, Optional<Path> parseUnixSocket) {
+record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSocket) {
     private static final int DEFAULT_PORT = 80;
     private static final int DEFAULT_TLS_PORT = 443;
 
@@ -33,7 +32,7 @@ public record ClientEndpoint(
      * @throws IllegalArgumentException if the endpoint is malformed; the message is suitable for
      *     users
      */
-    public static ClientEndpoint parse(String text, boolean tlsConfigured) {
+    static ClientEndpoint parse(String text, boolean tlsConfigured) {
         String address = text.strip();
         if (address.startsWith("unix:")) {
             return parseUnixSocket(text, address.substring(5), tlsConfigured);
@@ -96,20 +95,20 @@ public record ClientEndpoint(
 
     /** Returns the address for messages: the socket path, or the host and port. */
     String displayAddress() {
-        return parseUnixSocket.isPresent()
-                ? parseUnixSocket.get().toString()
-                : MemberUrl.hostPort(host, parsePort);
+        return unixSocket.isPresent()
+                ? unixSocket.get().toString()
+                : MemberUrl.hostPort(host, port);
     }
 
     /** Returns the value of the {@code :authority} pseudo-header. */
-    public String authority() {
+    String authority() {
         // A file name may contain any character, and servers ignore the authority.
-        if (parseUnixSocket.isPresent()) return "localhost";
-        return MemberUrl.hostPort(serverName(), parsePort);
+        if (unixSocket.isPresent()) return "localhost";
+        return MemberUrl.hostPort(serverName(), port);
     }
 
     /** Returns the name that the server's certificate must match. */
     String serverName() {
-        return parseUnixSocket.isPresent() ? host : IpLiteral.withoutZone(HostLookup.toAscii(host));
+        return unixSocket.isPresent() ? host : IpLiteral.withoutZone(HostLookup.toAscii(host));
     }
 }

@@ -66,8 +66,8 @@ final class SocketConnection implements ByteSink {
             throws IOException {
         int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
         Socket rawSocket =
-                endpoint.parseUnixSocket().isPresent()
-                        ? ChannelSocket.connect(endpoint.parseUnixSocket().get(), timeoutMillis)
+                endpoint.unixSocket().isPresent()
+                        ? ChannelSocket.connect(endpoint.unixSocket().get(), timeoutMillis)
                         : connect(endpoint, timeout);
         SocketConnection socket;
         try {
@@ -137,7 +137,7 @@ final class SocketConnection implements ByteSink {
             try {
                 socket.setTcpNoDelay(true);
                 socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-                socket.connect(new InetSocketAddress(address, endpoint.parsePort()), timeoutMillis);
+                socket.connect(new InetSocketAddress(address, endpoint.port()), timeoutMillis);
                 return socket;
             } catch (IOException e) {
                 socket.close();

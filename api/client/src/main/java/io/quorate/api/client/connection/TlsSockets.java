@@ -37,13 +37,13 @@ final class TlsSockets {
         SSLSocket tlsSocket =
                 (SSLSocket)
                         context.getSocketFactory()
-                                .createSocket(socket, name, endpoint.parsePort(), true);
+                                .createSocket(socket, name, endpoint.port(), true);
         SSLParameters parameters = tlsSocket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
         if (tls.isEmpty() || !tls.get().insecureSkipVerify()) {
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
-        if (configuredName.isPresent() || endpoint.parseUnixSocket().isEmpty()) {
+        if (configuredName.isPresent() || endpoint.unixSocket().isEmpty()) {
             parameters.setServerNames(ServerNames.of(name));
         }
         tlsSocket.setSSLParameters(parameters);

@@ -21,7 +21,7 @@ import java.io.StringWriter;
  */
 public final class JsonWriter {
     /** Nesting is not limited, because clients choose the depth of the v2 tree. */
-    private static final JsonFactory NEVER_ESCAPED =
+    private static final JsonFactory PLAIN =
             JsonFactory.builder()
                     .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
                     .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
@@ -31,8 +31,7 @@ public final class JsonWriter {
                                     .build())
                     .build();
 
-    private static final JsonFactory GO =
-            NEVER_ESCAPED.rebuild().characterEscapes(new GoEscapes()).build();
+    private static final JsonFactory GO = PLAIN.rebuild().characterEscapes(new GoEscapes()).build();
 
     private static final ObjectWriteContext SPACED =
             new ObjectWriteContext.Base() {
@@ -67,12 +66,12 @@ public final class JsonWriter {
 
     /** Returns a writer that escapes only what JSON requires. */
     public static JsonWriter plain() {
-        return new JsonWriter(NEVER_ESCAPED, ObjectWriteContext.empty());
+        return new JsonWriter(PLAIN, ObjectWriteContext.empty());
     }
 
     /** Like {@link #plain}, with a space after each comma and colon for readability. */
     public static JsonWriter spaced() {
-        return new JsonWriter(NEVER_ESCAPED, SPACED);
+        return new JsonWriter(PLAIN, SPACED);
     }
 
     /** Returns a JSON string literal, escaped as by {@link #goCompatible}. */

@@ -33,8 +33,8 @@ final class TestCertificateAuthority {
         byte[] basicConstraints =
                 Der.sequence(
                         TestDer.oid("2.5.29.19"),
-                        TestDer.yes(),
-                        Der.octetString(Der.sequence(TestDer.yes())));
+                        TestDer.booleanTrue(),
+                        Der.octetString(Der.sequence(TestDer.booleanTrue())));
         byte[] signed = certificate(name, caKeyPair, basicConstraints);
         Files.writeString(certificate(), Pem.block("CERTIFICATE", signed));
     }

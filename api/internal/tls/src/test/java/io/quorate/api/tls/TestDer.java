@@ -15,8 +15,8 @@ public final class TestDer {
     private static final DateTimeFormatter GENERALIZED =
             DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'");
 
-    /** RFC 5280 §4.1.2.5: from this year on times are written with four digits. */
-    private static final int FIRST_LONG_YEAR = 2050;
+    /** RFC 5280 §4.1.2.5: dates in this year or later are encoded as GeneralizedTime. */
+    private static final int FIRST_GENERALIZED_TIME_YEAR = 2050;
 
     private TestDer() {}
 
@@ -28,12 +28,12 @@ public final class TestDer {
         return Der.tagged(2, value.toByteArray());
     }
 
-    /** A bit string that ends with {@code unused} zero bits that do not count. */
+    /** Encodes a one-byte BIT STRING with {@code unused} trailing padding bits. */
     public static byte[] bits(int unused, int value) {
         return Der.tagged(3, new byte[] {(byte) unused, (byte) value});
     }
 
-    public static byte[] yes() {
+    public static byte[] booleanTrue() {
         return new byte[] {1, 1, (byte) 0xff};
     }
 
@@ -41,7 +41,7 @@ public final class TestDer {
         return Der.tagged(12, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** An object identifier such as {@code 2.5.29.17}. */
+    /** Encodes an object identifier such as {@code 2.5.29.17}. */
     public static byte[] oid(String dotted) {
         String[] arcs = dotted.split("\\.");
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -59,8 +59,8 @@ public final class TestDer {
 
     public static byte[] time(ZonedDateTime time) {
         ZonedDateTime utc = time.withZoneSameInstant(ZoneOffset.UTC);
-        boolean shortYear = utc.getYear() < FIRST_LONG_YEAR;
-        String text = (shortYear ? UTC : GENERALIZED).format(utc);
-        return Der.tagged(shortYear ? 0x17 : 0x18, text.getBytes(StandardCharsets.US_ASCII));
+        boolean utcTime = utc.getYear() < FIRST_GENERALIZED_TIME_YEAR;
+        String text = (utcTime ? UTC : GENERALIZED).format(utc);
+        return Der.tagged(utcTime ? 0x17 : 0x18, text.getBytes(StandardCharsets.US_ASCII));
     }
 }

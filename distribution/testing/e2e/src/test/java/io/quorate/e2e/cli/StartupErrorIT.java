@@ -282,7 +282,7 @@ public final class StartupErrorIT {
         line = lastLine(dir, "--storage-state=acm");
         assertTrue(line.contains("did you mean \\\"acme\\\"? Found: "), line);
         line = lastLine(dir, "--storage-setting=file.state.cache-byte=1MiB");
-        assertTrue(line.contains("(did you mean \\\"cache-bytes\\\"?); it has: "), line);
+        assertTrue(line.contains("(did you mean \\\"cache-bytes\\\"?); valid settings: "), line);
         Files.createDirectories(plugins.resolve("twin"));
         Files.copy(jar, plugins.resolve("twin/twin.jar"));
         line = lastLine(dir);

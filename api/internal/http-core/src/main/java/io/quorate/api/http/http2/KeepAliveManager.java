@@ -37,14 +37,11 @@ public final class KeepAliveManager {
     private boolean stopped;
 
     public KeepAliveManager(
-            Connection connection,
-            Deadline.Ticker ticker,
-            Duration intervalNanos,
-            Duration timeoutNanos) {
+            Connection connection, Deadline.Ticker ticker, Duration interval, Duration timeout) {
         this.connection = connection;
         this.ticker = ticker;
-        this.intervalNanos = intervalNanos.toNanos();
-        this.timeoutNanos = timeoutNanos.toNanos();
+        this.intervalNanos = interval.toNanos();
+        this.timeoutNanos = timeout.toNanos();
     }
 
     public synchronized void start() {

@@ -125,20 +125,20 @@ public final class TestCertificateBuilder {
         byte[] octets = Der.octetString(value);
         extensions.add(
                 critical
-                        ? Der.sequence(TestDer.oid(oid), TestDer.yes(), octets)
+                        ? Der.sequence(TestDer.oid(oid), TestDer.booleanTrue(), octets)
                         : Der.sequence(TestDer.oid(oid), octets));
         return this;
     }
 
     /** Marks the certificate as a CA. */
     TestCertificateBuilder ca() {
-        return extension("2.5.29.19", true, Der.sequence(TestDer.yes()));
+        return extension("2.5.29.19", true, Der.sequence(TestDer.booleanTrue()));
     }
 
     /** Marks the certificate as a CA with a path length constraint. */
     public TestCertificateBuilder ca(int maxPathLength) {
         byte[] length = TestDer.integer(BigInteger.valueOf(maxPathLength));
-        return extension("2.5.29.19", true, Der.sequence(TestDer.yes(), length));
+        return extension("2.5.29.19", true, Der.sequence(TestDer.booleanTrue(), length));
     }
 
     public TestCertificateBuilder keyUsage(int bits) {

@@ -143,7 +143,7 @@ public final class GrpcClientConnection extends Channel {
                 new Http2Writer(
                         sink,
                         executor,
-                        blockLength -> {},
+                        bytes -> {},
                         settings.streamQueueBytes(),
                         Long.MAX_VALUE,
                         () -> abort(Status.UNAVAILABLE.withDescription("error writing: closed")),
@@ -272,11 +272,11 @@ public final class GrpcClientConnection extends Channel {
             case Http2Frames.HEADERS -> onHeaders(flags, stream, payload, offset, length);
             case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(stream, payload, offset, length);
-            case Http2Frames.SETTINGS -> settings(flags, stream, payload, offset, length);
+            case Http2Frames.SETTINGS -> onSettings(flags, stream, payload, offset, length);
             case Http2Frames.PUSH_PROMISE ->
                     throw protocolError("PUSH_PROMISE although push is disabled");
             case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
-            case Http2Frames.GOAWAY -> goAway(stream, payload, offset, length);
+            case Http2Frames.GOAWAY -> onGoAway(stream, payload, offset, length);
             case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(stream, payload, offset, length);
             default -> {
                 // Clients ignore PRIORITY, and unknown frame types must be ignored (RFC 9113 §5.5).
@@ -292,11 +292,11 @@ public final class GrpcClientConnection extends Channel {
         }
         consumeConnectionWindow(length);
         int start = offset;
-        int closeStatus = offset + length;
+        int end = offset + length;
         if ((flags & Http2Frames.FLAG_PADDED) != 0) {
             start++;
-            closeStatus -= length == 0 ? 1 : payload[offset] & 255;
-            if (start > closeStatus) {
+            end -= length == 0 ? 1 : payload[offset] & 255;
+            if (start > end) {
                 throw protocolError("padding longer than the frame");
             }
         }
@@ -304,7 +304,7 @@ public final class GrpcClientConnection extends Channel {
         if (call != null) {
             // Otherwise the call has been cancelled, which the server may not know yet.
             boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
-            call.onData(payload, start, closeStatus - start, length, endStream);
+            call.onData(payload, start, end - start, length, endStream);
         }
     }
 
@@ -328,22 +328,22 @@ public final class GrpcClientConnection extends Channel {
             throw protocolError("HEADERS on stream 0");
         }
         int start = offset;
-        int closeStatus = offset + length;
+        int end = offset + length;
         if ((flags & Http2Frames.FLAG_PADDED) != 0) {
-            closeStatus -= length == 0 ? 1 : payload[start] & 255;
+            end -= length == 0 ? 1 : payload[start] & 255;
             start++;
         }
         if ((flags & Http2Frames.FLAG_PRIORITY) != 0) {
             start += 5;
         }
-        if (start > closeStatus) {
+        if (start > end) {
             throw protocolError("padding longer than the frame");
         }
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            onHeaderBlock(stream, endStream, payload, start, closeStatus - start);
+            onHeaderBlock(stream, endStream, payload, start, end - start);
         } else {
-            headerAssembler.begin(stream, endStream, payload, start, closeStatus - start);
+            headerAssembler.begin(stream, endStream, payload, start, end - start);
         }
     }
 
@@ -386,7 +386,7 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    private void settings(int flags, int stream, byte[] payload, int offset, int length)
+    private void onSettings(int flags, int stream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
         if (stream != 0) {
@@ -457,7 +457,7 @@ public final class GrpcClientConnection extends Channel {
      * Handles GOAWAY. The server accepts no new calls, and has not processed streams above the last
      * stream ID.
      */
-    private void goAway(int stream, byte[] payload, int offset, int length)
+    private void onGoAway(int stream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (stream != 0 || length < 8) {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed GOAWAY");

@@ -155,7 +155,7 @@ public final class GrpcServerConnection {
                 new Http2Writer(
                         sink,
                         server.executor(),
-                        blockLength -> server.traffic().sent((int) blockLength),
+                        bytes -> server.traffic().sent((int) bytes),
                         settings.streamQueueBytes(),
                         settings.outboundBufferBytes(),
                         this::abort,
@@ -261,7 +261,7 @@ public final class GrpcServerConnection {
             case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
             case Http2Frames.PRIORITY -> onPriority(stream, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(stream, length);
-            case Http2Frames.SETTINGS -> settings(flags, stream, payload, offset, length);
+            case Http2Frames.SETTINGS -> onSettings(flags, stream, payload, offset, length);
             case Http2Frames.PUSH_PROMISE -> throw protocolError("PUSH_PROMISE from a client");
             case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
             case Http2Frames.GOAWAY -> onGoAway(stream, length);
@@ -638,7 +638,7 @@ public final class GrpcServerConnection {
         closeIfDone();
     }
 
-    private void settings(int flags, int stream, byte[] payload, int offset, int length)
+    private void onSettings(int flags, int stream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
         if (stream != 0) {

@@ -246,11 +246,9 @@ final class PlainHttpStream
     }
 
     @Override
-    public void send(ResponseHead pendingHead, byte[] body) {
+    public void send(ResponseHead head, byte[] body) {
         byte[] block =
-                encodeHead(pendingHead)
-                        .add("content-length", Integer.toString(body.length))
-                        .build();
+                encodeHead(head).add("content-length", Integer.toString(body.length)).build();
         if (body.length == 0 || request.method().equals("HEAD")) {
             connection.writer().offer(outboundStream, null, null, block);
         } else {
@@ -260,14 +258,14 @@ final class PlainHttpStream
     }
 
     @Override
-    public void begin(ResponseHead pendingHead) {
-        this.pendingHead = encodeHead(pendingHead).build();
+    public void begin(ResponseHead head) {
+        this.pendingHead = encodeHead(head).build();
     }
 
-    private HeaderBlockBuilder encodeHead(ResponseHead pendingHead) {
+    private HeaderBlockBuilder encodeHead(ResponseHead head) {
         return new HeaderBlockBuilder()
-                .status(pendingHead.status())
-                .add(pendingHead.fields().encodeHttp2())
+                .status(head.status())
+                .add(head.fields().encodeHttp2())
                 .add(extraHeaders);
     }
 

@@ -85,19 +85,19 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     @Override
-    public synchronized void send(ResponseHead pendingHead, byte[] body) {
+    public synchronized void send(ResponseHead head, byte[] body) {
         if (started || ended) {
             return;
         }
         started = true;
         // Sizes the buffer once for the entire response.
         ensureCapacity(
-                pendingHead.fields().encodeHttp1().length
+                head.fields().encodeHttp1().length
                         + extraHeaders.length
                         + body.length
                         + GENERATED_HEADER_BYTES);
-        append(pendingHead);
-        if (pendingHead.status() != NO_CONTENT) {
+        append(head);
+        if (head.status() != NO_CONTENT) {
             append(LENGTH);
             append(ascii(Integer.toString(body.length)));
             append(CRLF);
@@ -110,10 +110,10 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     @Override
-    public synchronized void begin(ResponseHead pendingHead) {
-        this.pendingHead = pendingHead;
+    public synchronized void begin(ResponseHead head) {
+        this.pendingHead = head;
         this.started = true;
-        this.closeDelimited = request.http10() || pendingHead.status() == SWITCHING_PROTOCOLS;
+        this.closeDelimited = request.http10() || head.status() == SWITCHING_PROTOCOLS;
     }
 
     /** Returns whether the connection has switched to another protocol. */
@@ -227,13 +227,13 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         }
     }
 
-    private void append(ResponseHead pendingHead) {
-        append(pendingHead.status() == 200 ? OK : statusLine(pendingHead));
-        append(pendingHead.fields().encodeHttp1());
+    private void append(ResponseHead head) {
+        append(head.status() == 200 ? OK : statusLine(head));
+        append(head.fields().encodeHttp1());
         append(extraHeaders);
         append(DATE);
         append(DateTime.http1Bytes());
-        if (closeConnection && pendingHead.status() != SWITCHING_PROTOCOLS) {
+        if (closeConnection && head.status() != SWITCHING_PROTOCOLS) {
             append(CLOSE);
         }
     }
@@ -265,9 +265,8 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         bufferedBytes = 0;
     }
 
-    static byte[] statusLine(ResponseHead pendingHead) {
-        return ascii(
-                "HTTP/1.1 " + pendingHead.status() + " " + pendingHead.reasonPhrase() + "\r\n");
+    static byte[] statusLine(ResponseHead head) {
+        return ascii("HTTP/1.1 " + head.status() + " " + head.reasonPhrase() + "\r\n");
     }
 
     private static byte[] ascii(String text) {
