@@ -1,6 +1,9 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * A Raft log and a state store on JetBrains Xodus, with page checksums and durability checkpoints.
  */
+@NullMarked
 module io.quorate.backend.xodus {
     requires static transitive org.jspecify;
     requires io.quorate.spi.storage;

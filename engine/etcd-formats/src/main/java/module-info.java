@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** Writes, validates, reads and restores snapshot files in the bbolt format. */
+@NullMarked
 module io.quorate.engine.formats {
     requires static transitive org.jspecify;
     requires io.quorate.api.proto;

@@ -1,7 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
 /**
  * The replicated state machine: an MVCC key-value store with watches, leases, auth, membership and
  * alarms.
  */
+@NullMarked
 module io.quorate.engine.state {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.v2store;

@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The technology compatibility kit (TCK) that every storage plugin must pass. */
+@NullMarked
 module io.quorate.spi.storage.tck {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.storage;

@@ -28,7 +28,7 @@ final class MemoryRaftLog implements RaftLog {
     private boolean closed;
 
     @Override
-    public synchronized LogIdentity identity() {
+    public synchronized @Nullable LogIdentity identity() {
         requireOpen();
         return identity;
     }
@@ -81,7 +81,7 @@ final class MemoryRaftLog implements RaftLog {
 
     @Override
     public synchronized CompletableFuture<Void> append(
-            List<LogEntry> added, @Nullable HardState hardStateOrNull) {
+            List<LogEntry> added, @Nullable HardState newHardState) {
         requireOpen();
         if (!added.isEmpty()) {
             requireContiguous(added);
@@ -91,7 +91,7 @@ final class MemoryRaftLog implements RaftLog {
                 bytes += entry.data().length;
             }
         }
-        if (hardStateOrNull != null) hardState = hardStateOrNull;
+        if (newHardState != null) hardState = newHardState;
         return DONE;
     }
 

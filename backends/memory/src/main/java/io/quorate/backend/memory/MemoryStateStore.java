@@ -206,13 +206,16 @@ final class MemoryStateStore implements StateStore {
         }
 
         @Override
-        public byte[] get(Keyspace keyspace, byte[] key) {
+        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
             return currentTrees().tree(keyspace).get(key);
         }
 
         @Override
         public Cursor cursor(
-                Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+                Keyspace keyspace,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             ByteTree<byte[]> tree = currentTrees().tree(keyspace);
             return new TreeCursor(tree.iterator(from, toExclusive, descending));
         }
@@ -262,7 +265,7 @@ final class MemoryStateStore implements StateStore {
         private final LogPosition position;
         private final KeyspaceTreesEditor editor = new KeyspaceTreesEditor(KeyspaceTrees.EMPTY);
         private int lastId = -1;
-        private byte[] lastKey;
+        private byte[] lastKey = new byte[0];
 
         MemorySnapshotInstaller(LogPosition position) {
             this.position = position;

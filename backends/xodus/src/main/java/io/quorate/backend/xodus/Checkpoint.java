@@ -3,6 +3,8 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -91,7 +93,7 @@ record Checkpoint(
         return highAddress >= 0 && XodusSettings.isValidGeometry(fileBytes, pageBytes);
     }
 
-    private static Checkpoint decode(byte[] bytes, int offset) {
+    private static @Nullable Checkpoint decode(byte[] bytes, int offset) {
         ByteBuffer copy = ByteBuffer.wrap(bytes, offset, SECTOR_BYTES);
         if (copy.getLong() != MAGIC) return null;
         long sequence = copy.getLong();

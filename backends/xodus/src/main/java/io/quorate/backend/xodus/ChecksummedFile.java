@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
@@ -99,7 +100,7 @@ final class ChecksummedFile {
         }
         if (tailCrc() != tailCrc) throw corrupt("[0, " + newLength + ")");
         sealed = isFull();
-        if (sealed && channel.size() < sealedBytes()) throw corrupt("its checksum table");
+        if (sealed && channel().size() < sealedBytes()) throw corrupt("its checksum table");
     }
 
     /** Returns the size of a full file, including its checksum table. */
@@ -138,7 +139,8 @@ final class ChecksummedFile {
             int pageOffset = (int) (length % pageBytes);
             int step = Math.min(count, pageBytes - pageOffset);
             lastPageCrc.update(bytes, offset, step);
-            pageCrcs[(int) (length / pageBytes)] = (int) lastPageCrc.getValue();
+            Objects.requireNonNull(pageCrcs)[(int) (length / pageBytes)] =
+                    (int) lastPageCrc.getValue();
             if (pageOffset + step == pageBytes) lastPageCrc = new CRC32C();
             length += step;
             offset += step;
@@ -191,7 +193,7 @@ final class ChecksummedFile {
         if (io.exists(path)) io.delete(path);
         FileIo.Channel created = io.open(path, FileIo.Mode.CREATE_NEW);
         try {
-            io.syncDirectory(path.getParent());
+            io.syncDirectory(Objects.requireNonNull(path.getParent()));
             return created;
         } catch (IOException e) {
             created.close();
@@ -201,13 +203,17 @@ final class ChecksummedFile {
 
     private void seal() throws IOException {
         ByteBuffer table = ByteBuffer.allocate(4 * pages() + 4);
-        for (int crc : pageCrcs) table.putInt(crc);
+        for (int crc : crcs()) table.putInt(crc);
         table.putInt(crcOf(table.array(), 4 * pages()));
-        channel.write(table.rewind(), fileBytes);
+        channel().write(table.rewind(), fileBytes);
     }
 
     void sync() throws IOException {
-        channel.sync(false);
+        channel().sync(false);
+    }
+
+    private FileIo.Channel channel() {
+        return Objects.requireNonNull(channel, "the file has not been created");
     }
 
     /** Returns the checksum of all page checksums up to the current length. */
@@ -258,7 +264,7 @@ final class ChecksummedFile {
         synchronized (this) { // the last, incomplete page
             int count = (int) Math.min(pageBytes, length - position);
             readFully(output, offset, position, count);
-            verifyChecksum(output, offset, count, pageCrcs[page], position);
+            verifyChecksum(output, offset, count, crcs()[page], position);
         }
     }
 
@@ -308,7 +314,7 @@ final class ChecksummedFile {
         }
         ByteBuffer buffer = ByteBuffer.wrap(target, offset, fromDisk);
         while (buffer.hasRemaining()) {
-            int bytesRead = channel.read(buffer, position + buffer.position() - offset);
+            int bytesRead = channel().read(buffer, position + buffer.position() - offset);
             if (bytesRead < 0) throw corrupt("the truncated data from offset " + position);
         }
     }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
@@ -72,7 +73,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     /** The state of the log between two transactions. */
     private record LogCapture(
             long highAddress,
-            ChecksummedFile tail,
+            @Nullable ChecksummedFile tail,
             int tailCrc,
             int fullFiles,
             List<ChecksummedFile> garbage) {}
@@ -272,7 +273,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             flushAll();
             if (captured.highAddress != checkpoint.highAddress()
                     || captured.fullFiles != checkpoint.fullFiles()) {
-                captured.tail.sync();
+                Objects.requireNonNull(captured.tail).sync();
                 Checkpoint next =
                         checkpoint.next(captured.highAddress, captured.tailCrc, captured.fullFiles);
                 checkpointChannel.write(next.encodeSlot(), next.slotOffset());
@@ -421,9 +422,10 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     @Override
     public Block write(byte[] bytes, int offset, int count) {
         requireUsable();
-        current.append(bytes, offset, count);
+        ChecksummedFile file = Objects.requireNonNull(current, "no file is open for writing");
+        file.append(bytes, offset, count);
         if (unflushedBytes() > MAX_BUFFERED_BYTES) tryFlush();
-        return new FileBlock(currentAddress, current);
+        return new FileBlock(currentAddress, file);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -20,7 +21,7 @@ final class FailureLatch {
     /** Records and reports a failure if it is the first. Returns the first failure. */
     StorageException markFailed(StorageException failure) {
         if (firstFailure.compareAndSet(null, failure)) env.reportFailure(failure);
-        return firstFailure.get();
+        return Objects.requireNonNull(firstFailure.get());
     }
 
     boolean hasFailed() {

@@ -19,7 +19,7 @@ record LogMetadata(
         long lastIndex,
         TermRuns terms,
         HardState hardState,
-        LogIdentity identity) {
+        @Nullable LogIdentity identity) {
     static final LogMetadata EMPTY =
             new LogMetadata(0, 0, 0, TermRuns.EMPTY, HardState.EMPTY, null);
 

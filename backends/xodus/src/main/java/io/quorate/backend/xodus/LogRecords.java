@@ -12,6 +12,8 @@ import jetbrains.exodus.ByteIterable;
 import jetbrains.exodus.env.Cursor;
 import jetbrains.exodus.env.Transaction;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -85,7 +87,7 @@ final class LogRecords {
         database.meta().put(transaction, key, iterable(value.array()));
     }
 
-    private static ByteBuffer get(
+    private static @Nullable ByteBuffer get(
             XodusDatabase database, Transaction transaction, ByteIterable key) {
         ByteIterable value = database.meta().get(transaction, key);
         return value == null ? null : ByteBuffer.wrap(bytes(value));

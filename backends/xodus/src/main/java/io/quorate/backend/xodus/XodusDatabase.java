@@ -14,6 +14,8 @@ import jetbrains.exodus.env.Transaction;
 import jetbrains.exodus.io.DataReaderWriterProvider;
 import jetbrains.exodus.log.LogConfig;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -329,7 +331,7 @@ final class XodusDatabase implements AutoCloseable {
         }
     }
 
-    private static StorageException findStorageException(Throwable failure) {
+    private static @Nullable StorageException findStorageException(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof StorageException storageException) return storageException;
         }

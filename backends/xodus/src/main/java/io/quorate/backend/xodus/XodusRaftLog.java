@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -146,7 +147,7 @@ final class XodusRaftLog implements RaftLog {
     }
 
     @Override
-    public LogIdentity identity() {
+    public @Nullable LogIdentity identity() {
         synchronized (lock) {
             return currentMetadata().identity();
         }
@@ -392,7 +393,8 @@ final class XodusRaftLog implements RaftLog {
                 storedLast = after.baseIndex();
             }
             case Initialize() ->
-                    LogRecords.putIdentity(target, transaction, batch.after.identity());
+                    LogRecords.putIdentity(
+                            target, transaction, Objects.requireNonNull(batch.after.identity()));
         }
     }
 

@@ -36,7 +36,7 @@ final class XodusReadView implements ReadView {
     }
 
     @Override
-    public byte[] get(Keyspace keyspace, byte[] key) {
+    public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
         return read(() -> {
             ByteIterable stored =
                     database().data().get(transaction(), StateWriter.key(keyspace, key));
@@ -73,7 +73,11 @@ final class XodusReadView implements ReadView {
     }
 
     @Override
-    public Cursor cursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+    public Cursor cursor(
+            Keyspace keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive,
+            boolean descending) {
         return read(() -> new XodusCursor(keyspace, from, toExclusive, descending));
     }
 
@@ -122,7 +126,7 @@ final class XodusReadView implements ReadView {
         }
 
         /** Advances and returns the key without its keyspace prefix, or null at the end. */
-        private byte[] nextKey() {
+        private byte @Nullable [] nextKey() {
             boolean found = started ? advance() : seekFirst();
             started = true;
             if (!found) return null;
@@ -149,11 +153,13 @@ final class XodusReadView implements ReadView {
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the cursor is positioned
         public byte[] key() {
             return key;
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the cursor is positioned
         public byte[] value() {
             if (value == null && key != null) value = read(() -> decode(cursor.getValue()));
             return value;

@@ -30,7 +30,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     private List<Entry> pending = new ArrayList<>();
     private long pendingBytes;
     private int lastId = -1;
-    private byte[] lastKey;
+    private byte[] lastKey = new byte[0];
     private boolean closed;
 
     private record Entry(ByteIterable key, byte[] value) {}
@@ -63,6 +63,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // write() creates the loader
     public synchronized void prepare() {
         requireOpen();
         if (preparedMetadata != null) return;
@@ -74,6 +75,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // prepare() sets the loader and the metadata
     public synchronized void commit() {
         prepare();
         store.replace(loader.database(), preparedMetadata);

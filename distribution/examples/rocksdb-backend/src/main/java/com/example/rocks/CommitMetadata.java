@@ -23,9 +23,9 @@ record CommitMetadata(LogPosition applied, long liveBytes) {
                 .array();
     }
 
-    static CommitMetadata decode(byte[] encodedOrNull) {
-        if (encodedOrNull == null) return EMPTY;
-        ByteBuffer bytes = ByteBuffer.wrap(encodedOrNull);
+    static CommitMetadata decode(byte[] encoded) {
+        if (encoded == null) return EMPTY;
+        ByteBuffer bytes = ByteBuffer.wrap(encoded);
         return new CommitMetadata(
                 new LogPosition(bytes.getLong(), bytes.getLong()), bytes.getLong());
     }

@@ -41,6 +41,8 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -380,7 +382,7 @@ public final class StateMachine implements AutoCloseable {
      * Returns the value last stored under a name, whether or not it is committed, or null. The
      * array must not be modified.
      */
-    public byte[] meta(String name) {
+    public byte @Nullable [] meta(String name) {
         return components.meta().get(name);
     }
 
@@ -471,8 +473,9 @@ public final class StateMachine implements AutoCloseable {
     void checkRevisions(Command.Txn readOnly) {
         read((index, records) -> {
             ReadTxn readTxn = new ReadTxn(index, records);
-            TxnPlan.choose(readTxn, readOnly).check(readTxn, components.leases()::exists);
-            return null;
+            TxnPlan plan = TxnPlan.choose(readTxn, readOnly);
+            plan.check(readTxn, components.leases()::exists);
+            return plan;
         });
     }
 

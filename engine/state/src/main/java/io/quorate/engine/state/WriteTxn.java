@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The single writer of the MVCC store. It applies each command's changes to the key index, and adds
@@ -141,7 +142,7 @@ final class WriteTxn {
         if (!leases.exists(revoke.id())) throw EtcdError.LEASE_NOT_FOUND.exception();
         List<byte[]> keys = leases.keys(revoke.id());
         leases.revoke(revoke.id(), batch);
-        for (byte[] key : keys) delete(KeyIndex.get(index.root(), key));
+        for (byte[] key : keys) delete(Objects.requireNonNull(KeyIndex.get(index.root(), key)));
         endCommand();
         return new Result.Done(revision);
     }
@@ -170,6 +171,7 @@ final class WriteTxn {
     }
 
     /** Returns a read transaction that sees the current command's own writes. */
+    @SuppressWarnings("NullAway") // an unpublished snapshot has no position, and reads never use it
     private ReadTxn readTxn(RecordReader records) {
         return new ReadTxn(
                 new IndexSnapshot(index.root(), newRevision(), compactRevision, null), records);
@@ -199,6 +201,8 @@ final class WriteTxn {
         return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records)));
     }
 
+    @SuppressWarnings(
+            "NullAway") // TxnPlan.checkPut has verified that the key exists if a flag needs it
     private Result.Put put(Command.Put put, RecordReader records) {
         KeyValue old = null;
         if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {
@@ -214,11 +218,11 @@ final class WriteTxn {
 
     private IndexEntry newVersion(
             byte[] requestKey, @Nullable IndexEntry newest, byte[] value, long lease) {
-        boolean exists = newest != null && !newest.tombstone();
+        IndexEntry live = newest == null || newest.tombstone() ? null : newest;
         byte[] key = newest == null ? requestKey : newest.key;
         long mainRevision = revision + 1;
-        long createRevision = exists ? newest.createRevision() : mainRevision;
-        long version = exists ? newest.version() + 1 : 1;
+        long createRevision = live == null ? mainRevision : live.createRevision();
+        long version = live == null ? 1 : live.version() + 1;
         byte[] record =
                 KeyValueCodec.encode(key, createRevision, mainRevision, version, value, lease);
         leases.reassign(key, newest == null ? 0 : newest.lease(), lease);
@@ -259,7 +263,7 @@ final class WriteTxn {
      * revision.
      */
     private IndexEntry addVersion(IndexEntry entry) {
-        batch.put(Keyspaces.KEY, RevisionKey.of(entry), entry.record());
+        batch.put(Keyspaces.KEY, RevisionKey.of(entry), Objects.requireNonNull(entry.record()));
         cache.add(entry);
         events.add(WatchEvent.of(entry));
         nextSubRevision++;

@@ -10,6 +10,7 @@ import java.util.function.BiConsumer;
  */
 public final class ChildMap {
     /** The map without children. */
+    @SuppressWarnings("NullAway") // the fields of the sentinel are never read
     public static final ChildMap EMPTY = new ChildMap(null, null, null, null);
 
     private final ChildMap left;
@@ -18,7 +19,7 @@ public final class ChildMap {
     private final ChildMap right;
     private final int height;
 
-    private ChildMap(ChildMap left, @Nullable String name, V2Node node, ChildMap right) {
+    private ChildMap(ChildMap left, String name, V2Node node, ChildMap right) {
         this.left = left;
         this.name = name;
         this.node = node;
@@ -32,7 +33,7 @@ public final class ChildMap {
     }
 
     /** Returns the child with the given name, or null if there is none. */
-    public V2Node get(String childName) {
+    public @Nullable V2Node get(String childName) {
         ChildMap current = this;
         while (current != EMPTY) {
             int comparison = compare(childName, current.name);

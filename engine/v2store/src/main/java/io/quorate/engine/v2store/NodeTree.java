@@ -1,10 +1,13 @@
 package io.quorate.engine.v2store;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -124,7 +127,8 @@ final class NodeTree {
      * Rebuilds the ancestors from the parent up to the root, with the node replaced, or removed if
      * it is null.
      */
-    private void copyPath(List<V2Node.Directory> ancestors, List<String> names, V2Node node) {
+    private void copyPath(
+            List<V2Node.Directory> ancestors, List<String> names, @Nullable V2Node node) {
         V2Node child = node;
         for (int i = ancestors.size() - 1; i >= 0; i--) {
             ChildMap old = ancestors.get(i).children();
@@ -136,7 +140,7 @@ final class NodeTree {
                                             ? old.without(names.get(i))
                                             : old.with(names.get(i), child));
         }
-        root = (V2Node.Directory) child;
+        root = (V2Node.Directory) Objects.requireNonNull(child);
     }
 
     private void register(String path, V2Node node, V2RecordSink sink) {

@@ -163,7 +163,7 @@ final class V2RecordCodec {
         }
     }
 
-    private static V2Node embeddedNode(ByteBuffer in) {
+    private static @Nullable V2Node embeddedNode(ByteBuffer in) {
         byte[] record = bytes(in, in.getInt());
         return record.length == 0 ? null : decodeNode(new byte[0], record).node();
     }

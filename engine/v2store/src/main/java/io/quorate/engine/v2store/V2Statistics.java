@@ -2,6 +2,7 @@ package io.quorate.engine.v2store;
 
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The success and failure counts of v2 store operations. Thread-safe. */
@@ -29,8 +30,12 @@ public final class V2Statistics {
     }
 
     void increment(Operation operation, V2Result result) {
-        Outcomes counters = outcomes.get(operation);
+        Outcomes counters = outcomes(operation);
         (result instanceof V2Result.Rejection ? counters.failed : counters.succeeded).increment();
+    }
+
+    private Outcomes outcomes(Operation operation) {
+        return Objects.requireNonNull(outcomes.get(operation));
     }
 
     void countExpired(int nodes) {
@@ -38,11 +43,11 @@ public final class V2Statistics {
     }
 
     public long succeeded(Operation operation) {
-        return outcomes.get(operation).succeeded.sum();
+        return outcomes(operation).succeeded.sum();
     }
 
     public long failed(Operation operation) {
-        return outcomes.get(operation).failed.sum();
+        return outcomes(operation).failed.sum();
     }
 
     public long expired() {

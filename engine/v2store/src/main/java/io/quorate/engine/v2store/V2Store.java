@@ -448,7 +448,7 @@ public final class V2Store {
         return new Rejection(error, cause, index());
     }
 
-    private static String value(V2Node node) {
+    private static String value(@Nullable V2Node node) {
         return node instanceof V2Node.File file ? file.value() : "";
     }
 
@@ -478,7 +478,8 @@ public final class V2Store {
         return publish(change, node, loader);
     }
 
-    private V2StoreEvent publish(V2StoreEvent change, V2Node removed, V2RecordSink loader) {
+    private V2StoreEvent publish(
+            V2StoreEvent change, @Nullable V2Node removed, V2RecordSink loader) {
         loader.put(
                 V2RecordSink.Table.EVENTS,
                 V2RecordCodec.key(change.index()),

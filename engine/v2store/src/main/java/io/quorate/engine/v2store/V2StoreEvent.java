@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record V2StoreEvent(
         Action action,
         String path,
-        V2Node node,
+        @Nullable V2Node node,
         @Nullable V2Node previous,
         boolean silent,
         long time,

@@ -1,5 +1,7 @@
 package io.quorate.backend.file.lsm;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -52,7 +54,7 @@ final class BlockCache {
             this.maxBytes = maxBytes;
         }
 
-        synchronized byte[] get(Key key) {
+        synchronized byte @Nullable [] get(Key key) {
             byte[] block = main.get(key);
             return block != null ? block : probation.get(key);
         }
@@ -90,7 +92,7 @@ final class BlockCache {
         }
     }
 
-    byte[] get(long tableId, long offset) {
+    byte @Nullable [] get(long tableId, long offset) {
         Key key = new Key(tableId, offset);
         return shard(key).get(key);
     }

@@ -4,6 +4,7 @@ import io.quorate.spi.storage.ByteTree;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.NoSuchElementException;
 
 /**
  * A sorted iterator over the entries of one keyspace, including tombstones, in a memtable, an
@@ -19,12 +20,12 @@ interface EntryIterator {
 
                 @Override
                 public byte[] key() {
-                    return null;
+                    throw new NoSuchElementException();
                 }
 
                 @Override
                 public byte[] value() {
-                    return null;
+                    throw new NoSuchElementException();
                 }
             };
 

@@ -29,7 +29,7 @@ final class FileReadView implements ReadView {
     }
 
     @Override
-    public byte[] get(Keyspace keyspace, byte[] key) {
+    public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
         Version retained = acquire();
         try {
             return retained.get(keyspace.id(), key);
@@ -41,7 +41,11 @@ final class FileReadView implements ReadView {
     }
 
     @Override
-    public Cursor cursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+    public Cursor cursor(
+            Keyspace keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive,
+            boolean descending) {
         Version retained = acquire();
         try {
             return new FileCursor(
@@ -102,11 +106,13 @@ final class FileReadView implements ReadView {
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the cursor is positioned
         public byte[] key() {
             return key;
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the cursor is positioned
         public byte[] value() {
             if (value != null || key == null) return value;
             acquire();

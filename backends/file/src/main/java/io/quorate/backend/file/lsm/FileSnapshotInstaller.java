@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -27,7 +28,10 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     private final Semaphore pending = new Semaphore(MAX_PENDING_CHUNKS);
     private final long[] liveBytes = new long[Manifest.KEYSPACES];
     private SsTableFiles.@Nullable PendingTable pendingTable;
+
+    @SuppressWarnings("NullAway.Init") // set together with pendingTable
     private SsTableWriter writer;
+
     private @Nullable SsTable table; // set once the pending table is finished
     private volatile @Nullable StorageException failure;
     private boolean prepared;
@@ -49,7 +53,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         try {
             if (pendingTable == null) {
                 thread.call(() -> runIo(() -> pendingTable = files.create()));
-                writer = pendingTable.writer(this::write);
+                writer = Objects.requireNonNull(pendingTable).writer(this::write);
             }
             writer.add(keyspace.id(), key, stored);
         } catch (IOException e) {
@@ -79,7 +83,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
      */
     private void finish(long bytes) throws IOException {
         if (failure != null) throw failure;
-        table = pendingTable.finish(bytes);
+        table = Objects.requireNonNull(pendingTable).finish(bytes);
         pendingTable = null;
     }
 
@@ -150,7 +154,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     /** Submits a chunk to the I/O thread. */
     private void write(ByteBuffer chunk, long offset) {
         pending.acquireUninterruptibly();
-        SsTableFiles.PendingTable target = pendingTable;
+        SsTableFiles.PendingTable target = Objects.requireNonNull(pendingTable);
         thread.execute(() -> {
             try {
                 if (failure == null) runIo(() -> target.write(chunk, offset));

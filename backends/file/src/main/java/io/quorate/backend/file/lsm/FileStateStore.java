@@ -21,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -253,7 +254,7 @@ public final class FileStateStore implements StateStore {
      * Arranges for {@code done} to complete once all commits so far are durable. Returns the same
      * as {@link #freeze()}, or null if there was nothing new to freeze.
      */
-    private VersionResources freezeAndSync(CompletableFuture<Void> done) {
+    private @Nullable VersionResources freezeAndSync(CompletableFuture<Void> done) {
         VersionResources replaced = isFrozen(version) ? null : freeze();
         syncRequests.add(new SyncRequest(sequence, done, System.nanoTime()));
         scheduleFlush();
@@ -316,7 +317,8 @@ public final class FileStateStore implements StateStore {
     /** Wraps the flush thread's failure so that it carries the caller's stack trace. */
     private static StorageException.NoSpaceException withCallerStackTrace(
             StorageException.NoSpaceException failure) {
-        return new StorageException.NoSpaceException(failure.getMessage(), failure);
+        return new StorageException.NoSpaceException(
+                Objects.requireNonNull(failure.getMessage()), failure);
     }
 
     @Override
@@ -378,7 +380,8 @@ public final class FileStateStore implements StateStore {
     }
 
     /** Writes the frozen memtables to one SSTable. Returns null if they are empty. */
-    private SsTable writeTable(List<Version.FrozenMemTable> memtables) throws IOException {
+    private @Nullable SsTable writeTable(List<Version.FrozenMemTable> memtables)
+            throws IOException {
         List<SsTableCompaction.Layer> layers = new ArrayList<>();
         for (Version.FrozenMemTable immutable : memtables) {
             layers.add(SsTableCompaction.Layer.of(immutable.memtable()));
@@ -409,15 +412,12 @@ public final class FileStateStore implements StateStore {
 
     /** Writes the manifest. If the disk is full, deletes the newly written SSTable. */
     private void writeManifest(
-            LogPosition applied,
-            long[] liveBytes,
-            List<SsTable> tables,
-            @Nullable SsTable newOrNull)
+            LogPosition applied, long[] liveBytes, List<SsTable> tables, @Nullable SsTable newTable)
             throws IOException {
         try {
             files.writeManifest(applied, liveBytes, tables);
         } catch (FileIo.DiskFullException e) {
-            files.discard(newOrNull);
+            files.discard(newTable);
             throw e;
         }
         durableApplied = applied;
@@ -547,7 +547,7 @@ public final class FileStateStore implements StateStore {
                 null);
     }
 
-    private Version acquireVersionIfUsable() {
+    private @Nullable Version acquireVersionIfUsable() {
         while (failure == null && !closed) {
             Version current = version;
             if (current.resources().tryRetain()) return current;
@@ -609,7 +609,7 @@ public final class FileStateStore implements StateStore {
      * Switches to the installed snapshot; writing the manifest is the commit point. Runs on the
      * installer's I/O thread.
      */
-    void commitInstall(LogPosition position, long[] liveBytes, @Nullable SsTable tableOrNull)
+    void commitInstall(LogPosition position, long[] liveBytes, @Nullable SsTable installed)
             throws IOException {
         VersionResources replaced;
         List<SyncRequest> superseded;
@@ -618,8 +618,8 @@ public final class FileStateStore implements StateStore {
             manifestLock.lock();
             try {
                 currentVersion();
-                List<SsTable> tables = tableOrNull == null ? List.of() : List.of(tableOrNull);
-                writeManifest(position, liveBytes, tables, tableOrNull);
+                List<SsTable> tables = installed == null ? List.of() : List.of(installed);
+                writeManifest(position, liveBytes, tables, installed);
                 for (SsTable table : version.resources().tables()) table.markObsolete();
                 synchronized (lock) {
                     replaced = version.resources();

@@ -3,6 +3,8 @@ package io.quorate.backend.file.lsm;
 import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Keyspace;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -91,7 +93,7 @@ final class MemTable {
         }
 
         /** Returns the value or a tombstone, or null if this memtable has no entry for the key. */
-        MemTableValue get(Keyspace keyspace, byte[] key) {
+        @Nullable MemTableValue get(Keyspace keyspace, byte[] key) {
             return editor(keyspace).get(key);
         }
 

@@ -28,7 +28,7 @@ final class Slab {
 
     // Confined to the committing thread.
     private @Nullable Arena arena; // allocated lazily
-    private MemorySegment chunk;
+    private MemorySegment chunk = MemorySegment.NULL;
     private int chunkBytes = MIN_CHUNK_BYTES;
     private long used;
     private volatile long bytes;

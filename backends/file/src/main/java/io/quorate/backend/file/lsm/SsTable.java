@@ -74,12 +74,12 @@ final class SsTable {
     static SsTable open(FileIo io, Path directory, long id, long bytes, BlockCache cache)
             throws IOException {
         Path path = directory.resolve(fileName(id));
-        if (!io.exists(path)) throw corrupt(path, "is missing", null);
+        if (!io.exists(path)) throw corrupt(path, "is missing");
         FileIo.Channel channel = io.open(path, FileIo.Mode.READ);
         boolean opened = false;
         try {
             if (channel.size() != bytes) {
-                throw corrupt(path, "has " + channel.size() + " bytes, expected " + bytes, null);
+                throw corrupt(path, "has " + channel.size() + " bytes, expected " + bytes);
             }
             SsTable table = new SsTable(path, id, bytes, channel, cache);
             table.readIndex();
@@ -119,7 +119,7 @@ final class SsTable {
     }
 
     /** Returns the entry for a key, which may be a tombstone, or null if there is none. */
-    Entry find(int keyspace, byte[] key) {
+    @Nullable Entry find(int keyspace, byte[] key) {
         KeyspaceIndex blocks = keyspaces[keyspace];
         if (blocks == null || blocks.firstKeys.length == 0) return null;
         if (Arrays.compareUnsigned(key, blocks.lastKey) > 0) return null;
@@ -190,15 +190,15 @@ final class SsTable {
                     if (last != null && Arrays.compareUnsigned(key, last) <= 0) {
                         throw corrupt(
                                 path,
-                                "has keys out of order in the block at offset " + blocks.offsets[i],
-                                null);
+                                "has keys out of order in the block at offset "
+                                        + blocks.offsets[i]);
                     }
                     last = key;
                 }
             }
         }
         if (seen != entries) {
-            throw corrupt(path, "has " + seen + " entries, expected " + entries, null);
+            throw corrupt(path, "has " + seen + " entries, expected " + entries);
         }
     }
 
@@ -228,7 +228,7 @@ final class SsTable {
     }
 
     private void readIndex() throws IOException {
-        if (bytes < SsTableWriter.FOOTER_BYTES) throw corrupt(path, "is too short", null);
+        if (bytes < SsTableWriter.FOOTER_BYTES) throw corrupt(path, "is too short");
         long footerOffset = bytes - SsTableWriter.FOOTER_BYTES;
         byte[] footerBytes = read(footerOffset, SsTableWriter.FOOTER_BYTES);
         ByteBuffer footer = ByteBuffer.wrap(footerBytes);
@@ -240,11 +240,11 @@ final class SsTable {
                 footer.getLong() == SsTableWriter.MAGIC
                         && DataBlock.hasValidChecksum(footerBytes, id, footerOffset);
         if (!valid || indexOffset + indexLength != footerOffset || indexLength < 4) {
-            throw corrupt(path, "has a corrupt footer", null);
+            throw corrupt(path, "has a corrupt footer");
         }
         byte[] index = read(indexOffset, indexLength);
         if (!DataBlock.hasValidChecksum(index, id, indexOffset)) {
-            throw corrupt(path, "has a corrupt index", null);
+            throw corrupt(path, "has a corrupt index");
         }
         parseIndex(ByteBuffer.wrap(index, 0, indexLength - 4));
     }
@@ -272,7 +272,7 @@ final class SsTable {
 
     private void requireIndexBytes(ByteBuffer index, long count) {
         if (count < 0 || count > index.remaining()) {
-            throw corrupt(path, "has a malformed index", null);
+            throw corrupt(path, "has a malformed index");
         }
     }
 
@@ -309,10 +309,10 @@ final class SsTable {
             throw StorageException.of("cannot read " + path, e);
         }
         if (!DataBlock.hasValidChecksum(read, id, offset)) {
-            throw corrupt(path, "has a checksum mismatch at offset " + offset, null);
+            throw corrupt(path, "has a checksum mismatch at offset " + offset);
         }
         if (isDataBlock && !DataBlock.isWellFormed(read)) {
-            throw corrupt(path, "has a malformed block at offset " + offset, null);
+            throw corrupt(path, "has a malformed block at offset " + offset);
         }
         if (fillCache) cache.put(id, offset, read);
         return read;
@@ -321,25 +321,22 @@ final class SsTable {
     private byte[] read(long offset, int length) throws IOException {
         if (offset < 0 || length < Integer.BYTES || offset > bytes - length) {
             throw corrupt(
-                    path,
-                    "has an invalid reference to " + length + " bytes at offset " + offset,
-                    null);
+                    path, "has an invalid reference to " + length + " bytes at offset " + offset);
         }
         ByteBuffer target = ByteBuffer.allocate(length);
         while (target.hasRemaining()) {
             int count = channel.read(target, offset + target.position());
             if (count < 0) {
-                throw corrupt(path, "is truncated at offset " + (offset + target.position()), null);
+                throw corrupt(path, "is truncated at offset " + (offset + target.position()));
             }
         }
         return target.array();
     }
 
-    private static StorageException.CorruptionException corrupt(
-            Path path, String problem, Throwable cause) {
+    private static StorageException.CorruptionException corrupt(Path path, String problem) {
         return new StorageException.CorruptionException(
                 path + " " + problem + "; restore this member from its peers or from a backup",
-                cause);
+                null);
     }
 
     private final class TableIterator implements EntryIterator {
@@ -357,8 +354,8 @@ final class SsTable {
 
         TableIterator(
                 KeyspaceIndex blocks,
-                byte[] from,
-                byte[] toExclusive,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
                 boolean descending,
                 boolean fillCache) {
             this.blocks = blocks;
@@ -405,11 +402,13 @@ final class SsTable {
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the iterator is positioned
         public byte[] key() {
             return key;
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the iterator is positioned
         public byte[] value() {
             return block.value(entryIndex, this::readOverflow);
         }
@@ -423,11 +422,13 @@ final class SsTable {
         }
 
         @Override
-        public int readPrefixAndSuffix(byte[] first, byte[] last) {
-            return block.readPrefixAndSuffix(entryIndex, first, last);
+        @SuppressWarnings("NullAway") // non-null while the iterator is positioned
+        public int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
+            return block.readPrefixAndSuffix(entryIndex, prefix, suffix);
         }
 
         @Override
+        @SuppressWarnings("NullAway") // non-null while the iterator is positioned
         public boolean isTombstone() {
             return block.isTombstone(entryIndex);
         }

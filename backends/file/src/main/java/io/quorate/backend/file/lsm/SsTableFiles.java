@@ -56,7 +56,7 @@ final class SsTableFiles {
      * Writes, syncs and opens a new SSTable, which is not yet in the manifest. Returns null if it
      * would be empty.
      */
-    SsTable write(TableContent content) throws IOException {
+    @Nullable SsTable write(TableContent content) throws IOException {
         PendingTable pendingTable = create();
         boolean done = false;
         try {
@@ -115,7 +115,7 @@ final class SsTableFiles {
         /**
          * Completes, syncs and opens the file. Does nothing and returns null if the table is empty.
          */
-        SsTable finish(SsTableWriter writer) throws IOException {
+        @Nullable SsTable finish(SsTableWriter writer) throws IOException {
             if (writer.isEmpty()) return null;
             return finish(writer.finish());
         }

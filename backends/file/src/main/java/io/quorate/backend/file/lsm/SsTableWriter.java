@@ -48,8 +48,8 @@ final class SsTableWriter {
     private int blockLength;
     private int[] offsets = new int[64];
     private int count;
-    private byte[] firstKey;
-    private byte[] lastKey;
+    private byte[] firstKey = new byte[0];
+    private byte[] lastKey = new byte[0];
     // Its finished overflow blocks, and the one being filled.
     private final List<OverflowHandle> overflowHandles = new ArrayList<>();
     private byte[] overflow;

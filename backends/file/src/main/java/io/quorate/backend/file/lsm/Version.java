@@ -107,7 +107,7 @@ record Version(
     }
 
     /** Returns the newest SSTable entry for a key, or null. Ignores the memtables. */
-    SsTable.Entry findInTables(int keyspace, byte[] key) {
+    SsTable.@Nullable Entry findInTables(int keyspace, byte[] key) {
         for (SsTable table : resources.tables()) {
             SsTable.Entry entry = table.find(keyspace, key);
             if (entry != null) return entry;
@@ -117,20 +117,20 @@ record Version(
     }
 
     /** Returns the value of a key, or null if it is absent. */
-    byte[] get(int keyspace, byte[] key) {
+    byte @Nullable [] get(int keyspace, byte[] key) {
         MemTableValue found = memtable.tree(keyspace).get(key);
-        if (found != null) return value(found.bytes());
+        if (found != null) return unlessTombstone(found.bytes());
         if (memtable.isCleared(keyspace)) return null;
         for (FrozenMemTable immutable : frozen) {
             found = immutable.memtable.tree(keyspace).get(key);
-            if (found != null) return value(found.bytes());
+            if (found != null) return unlessTombstone(found.bytes());
             if (immutable.memtable.isCleared(keyspace)) return null;
         }
         SsTable.Entry entry = findInTables(keyspace, key);
-        return entry == null ? null : value(entry.value());
+        return entry == null ? null : unlessTombstone(entry.value());
     }
 
-    private static byte @Nullable [] value(byte[] value) {
+    private static byte @Nullable [] unlessTombstone(byte[] value) {
         return value == MemTable.TOMBSTONE ? null : value;
     }
 
@@ -175,8 +175,8 @@ record Version(
             List<EntryIterator> iterators,
             MemTable memtable,
             int keyspace,
-            byte[] from,
-            byte[] toExclusive,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive,
             boolean descending) {
         if (memtable.tree(keyspace).size() > 0) {
             iterators.add(

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -93,7 +94,7 @@ public final class FileRaftLog implements RaftLog {
             StorageEnv env,
             WalSettings settings,
             AutoCloseable directoryLock,
-            @Nullable WalHeadMarker headOrNull,
+            @Nullable WalHeadMarker headMarker,
             WalRecovery.Result recovered)
             throws IOException {
         this.env = env;
@@ -107,7 +108,7 @@ public final class FileRaftLog implements RaftLog {
         durableIndex = index.lastIndex();
         segments.addAll(recovered.chain());
         current = segments.peekLast();
-        head = headOrNull;
+        head = headMarker;
         offset = recovered.end();
         groupNumber = recovered.group();
         resumeGroup = recovered.mustResume() ? recovered.highestGroup() + 1 : 0;
@@ -165,7 +166,7 @@ public final class FileRaftLog implements RaftLog {
      *
      * @return the head marker, which can be null only in format 1
      */
-    private static WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
+    private static @Nullable WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
             throws IOException {
         FormatMarker marker = new FormatMarker(PLUGIN_NAME, StorageProvider.Part.LOG, FORMAT);
         WalHeadMarker head = WalHeadMarker.find(io, directory);
@@ -216,13 +217,14 @@ public final class FileRaftLog implements RaftLog {
      * Syncs the recovered segment, which may exist only in the page cache if the process was
      * killed. Also invalidates a torn tail before anything is written over it.
      */
+    @SuppressWarnings("NullAway") // called only while there is a current segment
     private void syncRecoveredTail() throws IOException {
         current.sync();
         if (resumeGroup > 0) writeResume();
     }
 
     @Override
-    public LogIdentity identity() {
+    public @Nullable LogIdentity identity() {
         synchronized (lock) {
             requireUsable();
             return identity;
@@ -300,9 +302,9 @@ public final class FileRaftLog implements RaftLog {
 
     @Override
     public CompletableFuture<Void> append(
-            List<LogEntry> entries, @Nullable HardState hardStateOrNull) {
+            List<LogEntry> entries, @Nullable HardState newHardState) {
         List<LogEntry> added = List.copyOf(entries);
-        long bytes = WalBatch.bytes(added, hardStateOrNull);
+        long bytes = WalBatch.bytes(added, newHardState);
         if (bytes > MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
                     "the batch has " + bytes + " bytes, but the limit is " + MAX_BATCH_BYTES);
@@ -311,12 +313,12 @@ public final class FileRaftLog implements RaftLog {
         synchronized (lock) {
             requireUsable();
             // An empty batch is durable as soon as the previous one is.
-            if (added.isEmpty() && hardStateOrNull == null) return lastFuture.copy();
+            if (added.isEmpty() && newHardState == null) return lastFuture.copy();
             requireContiguous(added);
             WalBatch.UndoState undoState = undoState();
             LogIndex.Suffix replaced = addToIndex(added);
-            WalBatch batch = WalBatch.append(added, hardStateOrNull, bytes, undoState, replaced);
-            if (hardStateOrNull != null) hardState = hardStateOrNull;
+            WalBatch batch = WalBatch.append(added, newHardState, bytes, undoState, replaced);
+            if (newHardState != null) hardState = newHardState;
             enqueue(batch);
             return batch.future;
         }
@@ -336,7 +338,7 @@ public final class FileRaftLog implements RaftLog {
         if (allocationFailure != null) throw allocationFailure;
     }
 
-    private LogIndex.Suffix addToIndex(List<LogEntry> added) {
+    private LogIndex.@Nullable Suffix addToIndex(List<LogEntry> added) {
         if (added.isEmpty()) return null;
         long first = added.getFirst().index();
         LogIndex.Suffix replaced = null;
@@ -551,7 +553,7 @@ public final class FileRaftLog implements RaftLog {
     private WalGroup takeStagedGroup() {
         WalGroup writeGroup = staging;
         writeGroup.seal();
-        staging = spareGroup;
+        staging = Objects.requireNonNull(spareGroup);
         spareGroup = null;
         staging.open(
                 writeGroup.segment(),
@@ -574,7 +576,7 @@ public final class FileRaftLog implements RaftLog {
      * Writes and syncs a group, or only obtains the next group if the argument is null. Returns the
      * next group to write, or null if there is none.
      */
-    private WalGroup commitGroup(@Nullable WalGroup group) {
+    private @Nullable WalGroup commitGroup(@Nullable WalGroup group) {
         List<WalBatch> batches = group == null ? List.of() : group.batches();
         try {
             if (group == null) return nextGroup();
@@ -620,7 +622,11 @@ public final class FileRaftLog implements RaftLog {
         }
         if (current == null || mustRoll || offset + needed > current.bytes) rollSegment(needed);
         synchronized (lock) {
-            staging.open(current, offset, Math.max(groupNumber, resumeGroup) + 1, logState);
+            staging.open(
+                    Objects.requireNonNull(current),
+                    offset,
+                    Math.max(groupNumber, resumeGroup) + 1,
+                    logState);
             staging.reserve(needed);
             stageBacklog();
             return takeStagedGroup();
@@ -659,6 +665,7 @@ public final class FileRaftLog implements RaftLog {
     }
 
     /** Updates the head marker to the current segment, before the first batch is written to it. */
+    @SuppressWarnings("NullAway") // called only while there is a current segment
     private void advanceHead() {
         if (head != null && head.segmentId() == current.id) return;
         WalHeadMarker next = new WalHeadMarker(current.id, current.bytes);
@@ -674,6 +681,7 @@ public final class FileRaftLog implements RaftLog {
      * Writes a {@link WalFormat#RESUME} record, which invalidates what a torn or failed group left
      * after {@link #offset}.
      */
+    @SuppressWarnings("NullAway") // called only while there is a current segment
     private void writeResume() throws IOException {
         if (current.bytes - offset < WalFormat.controlBytes(0)) {
             return; // no record fits, so there is nothing to invalidate
@@ -725,7 +733,7 @@ public final class FileRaftLog implements RaftLog {
      * Advances the durable index after an fsync, completes the group's futures and releases
      * compacted segments. Returns the next group if one is staged.
      */
-    private WalGroup completeGroup(WalGroup synced) {
+    private @Nullable WalGroup completeGroup(WalGroup synced) {
         List<WalBatch> batches = synced.batches();
         groupNumber = synced.number();
         resumeGroup = 0;
@@ -819,7 +827,8 @@ public final class FileRaftLog implements RaftLog {
         StorageException fatal =
                 cause instanceof StorageException.FatalException
                         ? cause
-                        : new StorageException.FatalException(cause.getMessage(), cause);
+                        : new StorageException.FatalException(
+                                Objects.requireNonNull(cause.getMessage()), cause);
         markFailed(fatal);
         List<WalBatch> failed;
         synchronized (lock) {

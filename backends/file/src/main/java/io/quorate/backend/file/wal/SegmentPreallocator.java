@@ -82,7 +82,7 @@ final class SegmentPreallocator {
      * Returns the failure of the last preparation, or null if there was none. If the disk was full,
      * retries once first.
      */
-    StorageException failureAfterRetry() {
+    @Nullable StorageException failureAfterRetry() {
         synchronized (this) {
             if (!(failure instanceof StorageException.NoSpaceException)) return failure;
         }
@@ -188,7 +188,7 @@ final class SegmentPreallocator {
      * Returns a spare that is large enough, or null. Smaller spares are moved to {@code tooSmall}
      * for deletion.
      */
-    private Spare pollSpare(List<Spare> tooSmall) {
+    private @Nullable Spare pollSpare(List<Spare> tooSmall) {
         for (Spare spare = spares.poll(); spare != null; spare = spares.poll()) {
             idleBytes -= spare.bytes;
             if (spare.bytes >= nextBytes) return spare;

@@ -26,16 +26,16 @@ final class WalBatch {
     final CompletableFuture<Void> future = new CompletableFuture<>();
 
     /** The state of the log before this batch, used for rollback. */
-    record UndoState(LogIndex index, HardState hardState, LogIdentity identity) {}
+    record UndoState(LogIndex index, HardState hardState, @Nullable LogIdentity identity) {}
 
     private WalBatch(
             List<LogEntry> entries,
-            HardState hardState,
+            @Nullable HardState hardState,
             byte controlKind,
             long[] controlValues,
             long bytes,
             UndoState undoState,
-            LogIndex.Suffix replaced) {
+            LogIndex.@Nullable Suffix replaced) {
         this.entries = entries;
         this.hardState = hardState;
         this.controlKind = controlKind;

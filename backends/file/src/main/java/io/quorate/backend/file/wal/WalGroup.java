@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The batches that share one write and one fsync (group commit). Each batch is encoded for its
@@ -27,7 +28,9 @@ final class WalGroup {
     private int lastRecordOffset; // within the buffer
 
     // Maintained by add(), so that the writer need not scan the batches between two fsyncs.
+    @SuppressWarnings("NullAway.Init") // set by open()
     private WalState logState;
+
     private long maxIndex; // highest entry index since the last reset
     private boolean containsReset;
     private int truncations;
@@ -57,7 +60,7 @@ final class WalGroup {
     }
 
     WalSegment segment() {
-        return segment;
+        return Objects.requireNonNull(segment, "the group is not open");
     }
 
     long start() {
@@ -90,12 +93,12 @@ final class WalGroup {
     /** Updates the highest entry index of the log's segments, after this group has been synced. */
     void updateMaxIndexes(Iterable<WalSegment> segments) {
         if (containsReset) for (WalSegment other : segments) other.maxIndex = 0;
-        segment.maxIndex = Math.max(segment.maxIndex, maxIndex);
+        segment().maxIndex = Math.max(segment().maxIndex, maxIndex);
     }
 
     /** Returns the space left in the segment, or 0 if the group has no file position. */
     long segmentFreeBytes() {
-        return isOpen() ? segment.bytes - end() : 0;
+        return isOpen() ? segment().bytes - end() : 0;
     }
 
     /**
@@ -135,7 +138,7 @@ final class WalGroup {
         if (!batch.entries.isEmpty()) maxIndex = Math.max(maxIndex, logState.lastIndex());
         int records = batch.recordCount();
         for (LogEntry entry : batch.entries) {
-            index.setLocation(entry, segment, (int) end());
+            index.setLocation(entry, segment(), (int) end());
             putEntry(entry, --records == 0);
         }
         if (batch.hardState != null) {
@@ -151,7 +154,7 @@ final class WalGroup {
         WalFormat.putEntry(
                 buffer,
                 end(),
-                segment.id,
+                segment().id,
                 WalFormat.groupField(number, false, endOfBatch),
                 entry.index(),
                 entry.term(),
@@ -162,7 +165,7 @@ final class WalGroup {
     private void putControl(byte kind, boolean endOfBatch, long... values) {
         lastRecordOffset = buffer.position();
         long flags = WalFormat.groupField(number, false, endOfBatch);
-        WalFormat.putControl(buffer, end(), segment.id, flags, kind, values);
+        WalFormat.putControl(buffer, end(), segment().id, flags, kind, values);
     }
 
     /** Marks the last record as the end of the group. No more batches may be added. */

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Rebuilds the log from the segment files of a directory, and distinguishes torn writes from
@@ -44,7 +45,7 @@ final class WalRecovery {
     private final List<WalSegment> chain = new ArrayList<>();
     private final List<WalSegment> unused = new ArrayList<>();
     private LogIndex index;
-    private LogIdentity identity;
+    private @Nullable LogIdentity identity;
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
@@ -70,7 +71,7 @@ final class WalRecovery {
             List<WalSegment> chain,
             List<WalSegment> unused,
             LogIndex index,
-            LogIdentity identity,
+            @Nullable LogIdentity identity,
             HardState hardState,
             int end,
             long group,
@@ -105,7 +106,7 @@ final class WalRecovery {
             WalSegment segment = chain.get(i);
             load(segment, segment.bytes);
             if (i + 1 < chain.size()) {
-                WalFormat.SegmentHeader next = readHeader(chain.get(i + 1));
+                WalFormat.SegmentHeader next = Objects.requireNonNull(readHeader(chain.get(i + 1)));
                 replaySealed(segment, i == 0, next);
             } else {
                 replayNewest(segment, i == 0);
@@ -144,7 +145,7 @@ final class WalRecovery {
             // Each segment is visited once, so a cycle ends the chain just as a missing segment
             // does.
             byId.remove(current.id);
-            current = byId.get(readHeader(current).previousId());
+            current = byId.get(Objects.requireNonNull(readHeader(current)).previousId());
         }
         unused.sort(Comparator.comparingLong(segment -> segment.id));
     }
@@ -181,7 +182,7 @@ final class WalRecovery {
     }
 
     /** Returns the header record of a segment, or null if it is not intact. */
-    private WalFormat.SegmentHeader readHeader(WalSegment segment) throws IOException {
+    private WalFormat.@Nullable SegmentHeader readHeader(WalSegment segment) throws IOException {
         if (segment.bytes < WalFormat.SEGMENT_HEADER_BYTES) return null;
         ByteBuffer first = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
         segment.readFully(first, 0);
@@ -192,7 +193,7 @@ final class WalRecovery {
     }
 
     private void load(WalSegment segment, long bytes) throws IOException {
-        if (bytes > Integer.MAX_VALUE - 64) throw corrupt(segment, 0, "is too large", null);
+        if (bytes > Integer.MAX_VALUE - 64) throw corrupt(segment, 0, "is too large");
         if (buffer.capacity() < bytes) buffer = ByteBuffer.allocate((int) bytes);
         buffer.clear().limit((int) bytes);
         segment.readFully(buffer, 0);
@@ -202,12 +203,12 @@ final class WalRecovery {
     private void replaySealed(WalSegment segment, boolean first, WalFormat.SegmentHeader next) {
         long expected = next.previousEnd();
         if (next.previousId() != segment.id || expected < 0 || expected > buffer.limit()) {
-            throw corrupt(segment, 0, "does not match the header of the next segment", null);
+            throw corrupt(segment, 0, "does not match the header of the next segment");
         }
         buffer.limit((int) expected);
         int validEnd = replay(segment, first);
         if (validEnd != expected || end != expected) {
-            throw corrupt(segment, validEnd, "is corrupt: later segments have valid records", null);
+            throw corrupt(segment, validEnd, "is corrupt: later segments have valid records");
         }
     }
 
@@ -217,8 +218,7 @@ final class WalRecovery {
         requireNoLaterGroup(segment, validEnd);
         long synced = WalWatermark.read(io, directory, segment.id);
         if (end < synced) {
-            throw corrupt(
-                    segment, validEnd, "is corrupt: it was synced up to offset " + synced, null);
+            throw corrupt(segment, validEnd, "is corrupt: it was synced up to offset " + synced);
         }
     }
 
@@ -243,8 +243,7 @@ final class WalRecovery {
                         segment,
                         from,
                         "is corrupt: a valid record that was written later follows at offset "
-                                + offset,
-                        null);
+                                + offset);
             }
             hasTornTail = true;
             highestGroup = Math.max(highestGroup, number);
@@ -286,7 +285,7 @@ final class WalRecovery {
     private void replayBatch(WalSegment segment, int from, int to, boolean first) {
         for (int offset = from; offset < to; ) {
             if (!WalFormat.isWellFormed(buffer, offset)) {
-                throw corrupt(segment, offset, "has a malformed record", null);
+                throw corrupt(segment, offset, "has a malformed record");
             }
             switch (WalFormat.kind(buffer, offset)) {
                 case WalFormat.ENTRY -> replayEntry(segment, offset);
@@ -305,7 +304,7 @@ final class WalRecovery {
                 case WalFormat.RESET -> replayReset(offset);
                 case WalFormat.SEGMENT_HEADER -> replayHeader(segment, offset, first);
                 case WalFormat.RESUME -> {}
-                default -> throw corrupt(segment, offset, "has a record of an unknown kind", null);
+                default -> throw corrupt(segment, offset, "has a record of an unknown kind");
             }
             offset += (int) WalFormat.recordBytes(buffer.getInt(offset));
         }
@@ -317,8 +316,7 @@ final class WalRecovery {
             throw corrupt(
                     segment,
                     offset,
-                    "has entry " + entryIndex + " after entry " + index.lastIndex(),
-                    null);
+                    "has entry " + entryIndex + " after entry " + index.lastIndex());
         }
         if (entryIndex <= index.baseIndex()) {
             // This entry replaces entries in deleted segments, all of which have since been
@@ -356,8 +354,7 @@ final class WalRecovery {
                     "has a header that follows entry "
                             + header.lastIndex()
                             + ", expected "
-                            + index.lastIndex(),
-                    null);
+                            + index.lastIndex());
         }
     }
 
@@ -394,7 +391,7 @@ final class WalRecovery {
     }
 
     private static StorageException.CorruptionException corrupt(
-            WalSegment segment, int offset, String problem, Throwable cause) {
+            WalSegment segment, int offset, String problem) {
         return new StorageException.CorruptionException(
                 segment.path
                         + " at offset "
@@ -402,7 +399,7 @@ final class WalRecovery {
                         + " "
                         + problem
                         + "; restore this member from its peers or from a backup",
-                cause);
+                null);
     }
 
     private void closeAll() {

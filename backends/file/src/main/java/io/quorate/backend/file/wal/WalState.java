@@ -3,6 +3,8 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The state of the log after a sequence of batches. It is written to each segment header, so that a
  * segment can be read without its predecessors. Guarded in the same way as the {@link WalGroup}
@@ -10,7 +12,7 @@ import io.quorate.spi.storage.LogIdentity;
  */
 final class WalState {
     private long lastIndex;
-    private LogIdentity identity;
+    private @Nullable LogIdentity identity;
     private HardState hardState;
     private long baseIndex;
     private long baseTerm;

@@ -53,8 +53,8 @@ record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long byt
         return new State(changes.applied(), changed, total);
     }
 
-    private static long size(byte[] key, byte[] valueOrNull) {
-        return valueOrNull == null ? 0 : key.length + valueOrNull.length;
+    private static long size(byte[] key, byte[] value) {
+        return value == null ? 0 : key.length + value.length;
     }
 
     /** Returns the changes that rebuild this state from an empty one. */

@@ -31,7 +31,11 @@ public final class BoltCursor implements Cursor {
      * @param toExclusive the exclusive upper bound, or null
      */
     BoltCursor(
-            BoltFile file, PageView root, boolean expectBuckets, byte[] from, byte[] toExclusive) {
+            BoltFile file,
+            PageView root,
+            boolean expectBuckets,
+            byte @Nullable [] from,
+            byte @Nullable [] toExclusive) {
         this.file = file;
         this.expectBuckets = expectBuckets;
         this.toExclusive = toExclusive;
@@ -72,11 +76,13 @@ public final class BoltCursor implements Cursor {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // non-null while the cursor is positioned
     public byte[] key() {
         return key;
     }
 
     @Override
+    @SuppressWarnings("NullAway") // non-null while the cursor is positioned
     public byte[] value() {
         return leaf.value(index);
     }

@@ -8,6 +8,8 @@ import static io.quorate.engine.formats.bbolt.BoltFormat.MIN_PAGE_BYTES;
 
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -128,7 +130,7 @@ public final class BoltFile implements AutoCloseable {
      * Returns an ascending cursor over the keys of a bucket in [from, toExclusive). A null bound
      * means unbounded. A missing bucket is treated as empty.
      */
-    public BoltCursor cursor(byte[] bucket, byte[] from, byte[] toExclusive) {
+    public BoltCursor cursor(byte[] bucket, byte @Nullable [] from, byte @Nullable [] toExclusive) {
         BoltCursor buckets = new BoltCursor(this, page(meta.root), true, bucket, null);
         if (!buckets.next() || !Arrays.equals(buckets.key(), bucket)) {
             return BoltCursor.empty(this);

@@ -8,6 +8,8 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
@@ -106,13 +108,16 @@ public final class BoltStateStore implements StateStore {
         }
 
         @Override
-        public byte[] get(Keyspace keyspace, byte[] key) {
+        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
             return SnapshotStatus.value(file, keyspace.name(), key).orElse(null);
         }
 
         @Override
         public Cursor cursor(
-                Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+                Keyspace keyspace,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             if (descending) {
                 throw new UnsupportedOperationException("descending cursors are not supported");
             }

@@ -21,7 +21,7 @@ final class FileLayout implements BoltContent.Sink {
 
     private final PageSink pages;
     private final BucketTreeBuilder buckets;
-    private byte[] name;
+    private byte[] name = new byte[0];
     private @Nullable BucketTreeBuilder tree;
 
     FileLayout(PageSink pages) {

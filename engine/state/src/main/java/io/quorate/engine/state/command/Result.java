@@ -6,6 +6,8 @@ import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.v2store.V2Result;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 
 /** The result of applying a {@link Command}. */
@@ -17,7 +19,7 @@ public sealed interface Result {
      * The result of a put. {@code previous} is null if it was not requested or the key did not
      * exist.
      */
-    record Put(long revision, KeyValue previous) implements Result {}
+    record Put(long revision, @Nullable KeyValue previous) implements Result {}
 
     /** The result of a deletion. {@code previous} is empty if it was not requested. */
     record DeleteRange(long revision, long deleted, List<KeyValue> previous) implements Result {}

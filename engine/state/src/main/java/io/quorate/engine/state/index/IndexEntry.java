@@ -1,5 +1,7 @@
 package io.quorate.engine.state.index;
 
+import org.jspecify.annotations.Nullable;
+
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -43,11 +45,15 @@ public sealed class IndexEntry {
     /** The sub revision, or its bitwise complement for a tombstone. */
     private final int subAndTombstone;
 
-    private IndexEntry older;
-    private byte[] record;
+    private @Nullable IndexEntry older;
+    private byte @Nullable [] record;
 
     private IndexEntry(
-            byte[] key, long mainRevision, int subAndTombstone, IndexEntry older, byte[] record) {
+            byte[] key,
+            long mainRevision,
+            int subAndTombstone,
+            @Nullable IndexEntry older,
+            byte @Nullable [] record) {
         this.key = key;
         this.mainRevision = mainRevision;
         this.subAndTombstone = subAndTombstone;
@@ -63,8 +69,8 @@ public sealed class IndexEntry {
             long createRevision,
             long version,
             long lease,
-            IndexEntry older,
-            byte[] record) {
+            @Nullable IndexEntry older,
+            byte @Nullable [] record) {
         if (lease != 0 || version != (int) version) {
             return new Full(
                     key, mainRevision, subRevision, createRevision, version, lease, older, record);
@@ -82,7 +88,11 @@ public sealed class IndexEntry {
     }
 
     public static IndexEntry tombstone(
-            byte[] key, long mainRevision, int subRevision, IndexEntry older, byte[] record) {
+            byte[] key,
+            long mainRevision,
+            int subRevision,
+            @Nullable IndexEntry older,
+            byte @Nullable [] record) {
         return new IndexEntry(key, mainRevision, ~subRevision, older, record);
     }
 
@@ -112,8 +122,8 @@ public sealed class IndexEntry {
                 int subRevision,
                 long createRevision,
                 int version,
-                IndexEntry older,
-                byte[] record) {
+                @Nullable IndexEntry older,
+                byte @Nullable [] record) {
             super(key, mainRevision, subRevision, older, record);
             this.createRevision = createRevision;
             this.version = version;
@@ -143,8 +153,8 @@ public sealed class IndexEntry {
                 long createRevision,
                 long version,
                 long lease,
-                IndexEntry older,
-                byte[] record) {
+                @Nullable IndexEntry older,
+                byte @Nullable [] record) {
             super(key, mainRevision, subRevision, older, record);
             this.createRevision = createRevision;
             this.version = version;
@@ -191,7 +201,7 @@ public sealed class IndexEntry {
     }
 
     /** Returns the encoded record, or null if it must be read from the store. */
-    public byte[] record() {
+    public byte @Nullable [] record() {
         return (byte[]) RECORD.getAcquire(this);
     }
 
@@ -199,11 +209,11 @@ public sealed class IndexEntry {
         RECORD.setRelease(this, null);
     }
 
-    public IndexEntry older() {
+    public @Nullable IndexEntry older() {
         return (IndexEntry) OLDER.getAcquire(this);
     }
 
-    public void setOlder(IndexEntry entry) {
+    public void setOlder(@Nullable IndexEntry entry) {
         OLDER.setRelease(this, entry);
     }
 
@@ -211,14 +221,14 @@ public sealed class IndexEntry {
      * Returns the newest version at or before a revision, which may be a tombstone, or null if
      * there is none.
      */
-    public IndexEntry newestAt(long revision) {
+    public @Nullable IndexEntry newestAt(long revision) {
         IndexEntry entry = this;
         while (entry != null && entry.mainRevision > revision) entry = entry.older();
         return entry;
     }
 
     /** Returns the version that is visible at a revision, or null if the key did not exist then. */
-    public IndexEntry visibleAt(long revision) {
+    public @Nullable IndexEntry visibleAt(long revision) {
         IndexEntry entry = newestAt(revision);
         return entry == null || entry.tombstone() ? null : entry;
     }

@@ -117,7 +117,7 @@ public final class KeyIndex {
             child = replaceAfterPut(inner, childIndexes[depth], child);
         }
         root = child;
-        if (splitSibling != null) growRoot();
+        if (splitSibling != null) growRoot(splitSibling);
     }
 
     /** Removes a key with all its versions. The key must be present. */
@@ -158,27 +158,22 @@ public final class KeyIndex {
         return inner;
     }
 
-    private void growRoot() {
+    private void growRoot(Node sibling) {
         Node[] children = new Node[NODE_CAPACITY];
         children[0] = root;
-        children[1] = splitSibling;
-        byte[][] separators = {null, firstKey(splitSibling)};
+        children[1] = sibling;
+        byte[][] separators = {null, firstKey(sibling)};
         KeyPrefixes prefixes = Inner.prefixesOf(separators, 2);
         root =
                 new Inner(
-                        epoch,
-                        separators,
-                        prefixes,
-                        children,
-                        2,
-                        root.liveKeys + splitSibling.liveKeys);
+                        epoch, separators, prefixes, children, 2, root.liveKeys + sibling.liveKeys);
         splitSibling = null;
     }
 
     /**
      * Returns the newest version of a key, which may be a tombstone, or null if the key is absent.
      */
-    public static IndexEntry get(Node node, byte[] key) {
+    public static @Nullable IndexEntry get(Node node, byte[] key) {
         while (node instanceof Inner inner) node = inner.children[inner.childIndex(key)];
         Leaf leaf = (Leaf) node;
         int index = leaf.find(key);
@@ -196,7 +191,8 @@ public final class KeyIndex {
      * Visits the keys in [from, to) in ascending order, and returns false if the visitor stopped
      * the scan. A null bound means unbounded.
      */
-    public static boolean ascend(Node node, byte[] from, byte[] to, Visitor visitor) {
+    public static boolean ascend(
+            Node node, byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
         return switch (node) {
             case Leaf leaf -> leaf.ascend(from, to, visitor);
             case Inner inner -> ascend(inner, from, to, visitor);
@@ -204,7 +200,8 @@ public final class KeyIndex {
     }
 
     /** Like {@link #ascend(Node, byte[], byte[], Visitor)}, but in descending order. */
-    static boolean descend(Node node, byte[] from, byte[] to, Visitor visitor) {
+    static boolean descend(
+            Node node, byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
         return switch (node) {
             case Leaf leaf -> leaf.descend(from, to, visitor);
             case Inner inner -> descend(inner, from, to, visitor);
@@ -445,9 +442,9 @@ public final class KeyIndex {
         /**
          * Returns the new version.
          *
-         * @param entries the current newest version, or null for a new key
+         * @param newest the current newest version, or null for a new key
          */
-        IndexEntry create(IndexEntry entries);
+        IndexEntry create(@Nullable IndexEntry newest);
     }
 
     /** Receives the newest version of each key in a scan. */

@@ -184,7 +184,7 @@ public final class Compactor {
                         && kept.mainRevision == RevisionKey.mainRevision(revisionKey)
                         && kept.subRevision() == RevisionKey.subRevision(revisionKey);
         if (hasher != null) hasher.add(revisionKey, record, newest);
-        if (newest) {
+        if (kept != null && newest) {
             kept.setOlder(null);
             if (!kept.tombstone() || kept.mainRevision == target) return;
             if (newer == null) index.remove(key);

@@ -9,8 +9,6 @@ import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.Arrays;
 
 /**
@@ -36,7 +34,7 @@ public final class IndexLoader {
     /**
      * First one entry per version; after {@link #chainVersions}, the newest version of each key.
      */
-    private IndexEntry @Nullable [] entries = new IndexEntry[64];
+    private IndexEntry[] entries = new IndexEntry[64];
 
     private int count;
     private final long lastRevision;
@@ -48,7 +46,7 @@ public final class IndexLoader {
         IndexEntrySorter.sort(entries, count);
         chainVersions();
         index = KeyIndex.of(entries, count);
-        entries = null;
+        entries = new IndexEntry[0]; // free the array
     }
 
     public static IndexLoader load(ReadView view) {

@@ -55,7 +55,9 @@ public final class KvHasher {
 
     public KvHash hash() {
         boolean anyLive =
-                new ReadTxn(snapshot, records).count(new KeyRange(null, null, false), revision) > 0;
+                new ReadTxn(snapshot, records)
+                                .count(new KeyRange(new byte[0], null, false), revision)
+                        > 0;
         KeyIndex.ascend(
                 snapshot.root(),
                 null,

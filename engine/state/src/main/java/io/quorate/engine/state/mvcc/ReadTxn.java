@@ -11,6 +11,8 @@ import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.schema.KeyValueCodec;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -33,7 +35,7 @@ public final class ReadTxn {
     }
 
     /** Returns the current version of a key, or null if the key does not exist. */
-    public IndexEntry current(byte[] key) {
+    public @Nullable IndexEntry current(byte[] key) {
         IndexEntry newest = KeyIndex.get(snapshot.root(), key);
         return newest == null || newest.tombstone() ? null : newest;
     }
@@ -253,7 +255,7 @@ public final class ReadTxn {
      * Returns the comparator for a query, or null if the entries are already in order. Ties stay in
      * key order.
      */
-    private static Comparator<IndexEntry> comparator(RangeQuery query) {
+    private static @Nullable Comparator<IndexEntry> comparator(RangeQuery query) {
         Comparator<IndexEntry> ascending =
                 switch (query.sortTarget()) {
                     case KEY, VALUE -> null;
@@ -261,8 +263,8 @@ public final class ReadTxn {
                     case CREATE -> Comparator.comparingLong(IndexEntry::createRevision);
                     case MOD -> Comparator.comparingLong(entry -> entry.mainRevision);
                 };
-        boolean reversed = ascending != null && query.order() == RangeQuery.Order.DESCEND;
-        return reversed ? ascending.reversed() : ascending;
+        if (ascending == null) return null;
+        return query.order() == RangeQuery.Order.DESCEND ? ascending.reversed() : ascending;
     }
 
     private KeyValue load(IndexEntry entry, long revision) {

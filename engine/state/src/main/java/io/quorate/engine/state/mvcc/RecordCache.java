@@ -3,6 +3,7 @@ package io.quorate.engine.state.mvcc;
 import io.quorate.engine.state.index.IndexEntry;
 
 import java.util.ArrayDeque;
+import java.util.Objects;
 
 /**
  * A FIFO queue of the index entries that still hold their encoded record. Uncommitted records exist
@@ -21,15 +22,19 @@ public final class RecordCache {
     /** Adds an entry whose record has not been committed yet. */
     public void add(IndexEntry entry) {
         entries.addLast(entry);
-        bytes += entry.record().length;
+        bytes += recordBytes(entry);
     }
 
     /** Signals that all added records are in the store, and evicts the excess. */
     public void committed() {
         while (bytes > maxBytes) {
             IndexEntry oldest = entries.removeFirst();
-            bytes -= oldest.record().length;
+            bytes -= recordBytes(oldest);
             oldest.evictRecord();
         }
+    }
+
+    private static int recordBytes(IndexEntry entry) {
+        return Objects.requireNonNull(entry.record()).length;
     }
 }

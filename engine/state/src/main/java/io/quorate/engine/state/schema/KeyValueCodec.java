@@ -26,7 +26,7 @@ public final class KeyValueCodec {
     /** Maximum size of a tag plus the varint that follows it. */
     private static final int MAX_FIELD_HEADER_BYTES = 20;
 
-    private byte[] record;
+    private byte[] record = EMPTY;
     private int end;
     private int offset;
     private int keyFrom;

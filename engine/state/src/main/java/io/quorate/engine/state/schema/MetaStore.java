@@ -4,6 +4,8 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +37,7 @@ public final class MetaStore {
     }
 
     /** Returns the value stored under a name, or null if there is none. */
-    public byte[] get(String name) {
+    public byte @Nullable [] get(String name) {
         return values.get(name);
     }
 

@@ -3,6 +3,7 @@ package io.quorate.engine.state.watch;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The events of the most recent revisions, kept on the heap. It holds all uncommitted revisions,
@@ -58,7 +59,7 @@ public final class EventHistory {
                 && oldest.next != null
                 && oldest.revision < retainedAfter) {
             Node evicted = oldest;
-            oldest = evicted.next;
+            oldest = Objects.requireNonNull(evicted.next);
             bytes -= oldest.bytes;
             evicted.next = null;
         }

@@ -11,11 +11,14 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -59,7 +62,11 @@ final class HistoryReader {
     private final WatcherIndex index = new WatcherIndex();
     private final List<Watcher> matchedWatchers = new ArrayList<>();
     private final Consumer<Watcher> collect = this::collect;
+
+    /** The event that {@link #collect} matches against. */
+    @SuppressWarnings("NullAway.Init")
     private WatchEvent event;
+
     private boolean matched;
 
     /** All events up to this revision have been processed. */
@@ -117,8 +124,10 @@ final class HistoryReader {
         return false;
     }
 
-    private void read(ReadView view, EventHistory.Node oldest, long from, long last) {
-        if (from <= oldest.revision && !readStore(view, from, Math.min(oldest.revision, last))) {
+    private void read(@Nullable ReadView view, EventHistory.Node oldest, long from, long last) {
+        if (from <= oldest.revision
+                && !readStore(
+                        Objects.requireNonNull(view), from, Math.min(oldest.revision, last))) {
             return;
         }
         // Stop at the end of the list: after a snapshot install, the old list ends before the
@@ -221,7 +230,7 @@ final class HistoryReader {
         }
     }
 
-    private static byte[] readPrevious(
+    private static byte @Nullable [] readPrevious(
             WatchEvent event, StateStore store, Supplier<IndexSnapshot> snapshots) {
         IndexEntry newest = event.entry();
         if (newest == null) newest = KeyIndex.get(snapshots.get().root(), event.key());

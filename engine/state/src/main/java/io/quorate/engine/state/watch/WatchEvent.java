@@ -7,6 +7,7 @@ import io.quorate.engine.state.schema.KeyValueCodec;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 
 /**
  * A put or a deletion of one key. An event and its arrays are shared by all watchers that receive
@@ -25,15 +26,16 @@ public final class WatchEvent {
      * the event's own entry, so that compaction can unlink older versions and the event does not
      * keep them alive.
      */
-    private final IndexEntry entry;
+    private final @Nullable IndexEntry entry;
 
     /** Encoded lazily. The race is benign, because all threads compute the same bytes. */
-    private byte[] keyValue;
+    private byte @Nullable [] keyValue;
 
     /** Loaded lazily. The race is benign, because all threads find the same record. */
     private volatile @Nullable Previous previous;
 
-    private WatchEvent(byte[] key, long revision, boolean delete, byte[] record, IndexEntry entry) {
+    private WatchEvent(
+            byte[] key, long revision, boolean delete, byte[] record, @Nullable IndexEntry entry) {
         this.key = key;
         this.revision = revision;
         this.delete = delete;
@@ -44,7 +46,11 @@ public final class WatchEvent {
 
     public static WatchEvent of(IndexEntry entry) {
         return new WatchEvent(
-                entry.key, entry.mainRevision, entry.tombstone(), entry.record(), entry);
+                entry.key,
+                entry.mainRevision,
+                entry.tombstone(),
+                Objects.requireNonNull(entry.record()),
+                entry);
     }
 
     static WatchEvent fromRecord(byte[] key, long revision, boolean delete, byte[] record) {
@@ -92,9 +98,9 @@ public final class WatchEvent {
      * exist or that version has been compacted. Available only if the watch requested it; see
      * {@link WatchMessage.Events#prevKv}.
      */
-    public byte[] previousKeyValue() {
+    public byte @Nullable [] previousKeyValue() {
         Previous loaded = previous;
-        return loaded == null ? null : loaded.row;
+        return loaded == null ? null : loaded.record;
     }
 
     boolean isPreviousLoaded() {
@@ -102,11 +108,11 @@ public final class WatchEvent {
     }
 
     /** Sets the previous record, or null if there is none. */
-    void setPrevious(byte[] previousRecord) {
+    void setPrevious(byte @Nullable [] previousRecord) {
         previous = new Previous(previousRecord);
     }
 
-    IndexEntry entry() {
+    @Nullable IndexEntry entry() {
         return entry;
     }
 
@@ -123,5 +129,5 @@ public final class WatchEvent {
                 + revision;
     }
 
-    private record Previous(byte[] row) {}
+    private record Previous(byte @Nullable [] record) {}
 }

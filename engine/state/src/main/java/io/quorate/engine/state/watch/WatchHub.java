@@ -97,7 +97,10 @@ public final class WatchHub implements AutoCloseable {
     /** The watchers that match the revision being dispatched. */
     private final List<Watcher> matchedWatchers = new ArrayList<>();
 
+    /** The event that {@link #collect} matches against. */
+    @SuppressWarnings("NullAway.Init")
     private WatchEvent event;
+
     private final Consumer<Watcher> collect = this::collect;
 
     private final LongAdder queuedEvents = new LongAdder();
@@ -241,6 +244,7 @@ public final class WatchHub implements AutoCloseable {
         wake(toWake);
     }
 
+    @SuppressWarnings("NullAway") // lastDispatched is set while there are watchers
     private void markUnsynced(Watcher watcher) {
         if (watcher.state != Watcher.State.SYNCED) return;
         watcher.nextRevision = Math.max(watcher.nextRevision, lastDispatched.revision + 1);
@@ -394,7 +398,7 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /** Returns why a watch cannot be created, or null if it can. */
-    private static String rejectionReason(
+    private static @Nullable String rejectionReason(
             WatchStream stream, long watchId, WatchQuery query, KeyRange range) {
         if (query.startRevision() < 0) return EtcdError.COMPACTED.message();
         boolean bounded = !range.single() && range.to() != null;
@@ -412,6 +416,7 @@ public final class WatchHub implements AutoCloseable {
      *
      * @param oldest must have been obtained before {@code revision}
      */
+    @SuppressWarnings("NullAway") // the list is retained, and continues past the revision
     private EventHistory.Node findNode(EventHistory.Node oldest, long revision) {
         EventHistory.Node newest = history.newest();
         if (newest.revision <= revision) return newest;
@@ -479,7 +484,7 @@ public final class WatchHub implements AutoCloseable {
 
     private interface ProgressFactory {
         /** Returns the notification for a revision, or null if progress cannot be reported. */
-        WatchMessage.Progress create(long revision);
+        WatchMessage.@Nullable Progress create(long revision);
     }
 
     private boolean progress(WatchStream stream, ProgressFactory progress) {
@@ -492,7 +497,7 @@ public final class WatchHub implements AutoCloseable {
             WatchMessage.Progress message =
                     lastDispatched == null ? null : progress.create(lastDispatched.revision);
             queued = message != null;
-            if (queued) {
+            if (message != null) {
                 stream.enqueueControl(message);
                 toWake.add(stream);
             }
@@ -589,6 +594,7 @@ public final class WatchHub implements AutoCloseable {
      * Advances a watcher past a batch, and marks it as synced if it has caught up with the
      * dispatcher.
      */
+    @SuppressWarnings("NullAway") // lastDispatched is set while there are watchers
     private void advance(Watcher watcher, HistoryReader.Batch batch) {
         if (watcher.state != Watcher.State.UNSYNCED) return;
         watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision() + 1);

@@ -116,9 +116,9 @@ public final class WatchStream implements AutoCloseable {
      *
      * @throws StorageException if the history cannot be read
      */
-    public WatchMessage next() {
+    public @Nullable WatchMessage next() {
         try {
-            return nextOrNull();
+            return poll();
         } catch (StorageException e) {
             if (!hub.isClosed() && !(e instanceof StorageException.ClosedException)) throw e;
             // The state machine was closed during the read, and its store may have been reused. The
@@ -127,7 +127,7 @@ public final class WatchStream implements AutoCloseable {
         }
     }
 
-    private @Nullable WatchMessage nextOrNull() {
+    private @Nullable WatchMessage poll() {
         while (true) {
             WatchMessage message = drained.poll();
             if (message != null) {

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The state of one watch. Transitions are guarded by the lock of the {@link WatchHub}:
@@ -33,6 +34,8 @@ final class Watcher {
     final long id;
     final WatchQuery query;
     final KeyRange range;
+
+    @SuppressWarnings("NullAway.Init") // set by WatchHub when it registers the watcher
     State state;
 
     /** The first revision that has not been queued or delivered. */
@@ -64,13 +67,13 @@ final class Watcher {
     /** Collects an event, and returns whether it is the first since {@link #takeCollected()}. */
     boolean collect(WatchEvent event) {
         boolean first = collected == null;
-        if (first) collected = new ArrayList<>(4);
+        if (collected == null) collected = new ArrayList<>(4);
         collected.add(event);
         return first;
     }
 
     List<WatchEvent> takeCollected() {
-        List<WatchEvent> events = collected;
+        List<WatchEvent> events = Objects.requireNonNull(collected);
         collected = null;
         return events;
     }

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
@@ -53,6 +54,7 @@ final class WatcherIndex {
     }
 
     /** Removes a watcher, which must be present. */
+    @SuppressWarnings("NullAway") // the watcher is present, so its bucket exists
     void remove(Watcher watcher) {
         size--;
         if (watcher.range.single()) {
@@ -88,7 +90,7 @@ final class WatcherIndex {
         return end == null || Arrays.compareUnsigned(end, key) > 0;
     }
 
-    private Node find(KeyRange range) {
+    private @Nullable Node find(KeyRange range) {
         Node node = root;
         while (node != null) {
             int comparison = compare(range, node.range);
@@ -110,7 +112,8 @@ final class WatcherIndex {
         return subtree.update();
     }
 
-    private static Node delete(Node subtree, KeyRange range) {
+    @SuppressWarnings("NullAway") // the range is present, so the search never reaches null
+    private static @Nullable Node delete(Node subtree, KeyRange range) {
         int comparison = compare(range, subtree.range);
         if (comparison == 0) return merge(subtree.left, subtree.right);
         if (comparison < 0) subtree.left = delete(subtree.left, range);
@@ -118,7 +121,7 @@ final class WatcherIndex {
         return subtree.update();
     }
 
-    private static Node merge(@Nullable Node left, @Nullable Node right) {
+    private static @Nullable Node merge(@Nullable Node left, @Nullable Node right) {
         if (left == null) return right;
         if (right == null) return left;
         if (left.priority > right.priority) {
@@ -130,7 +133,7 @@ final class WatcherIndex {
     }
 
     private static Node rotateRight(Node subtree) {
-        Node left = subtree.left;
+        Node left = Objects.requireNonNull(subtree.left);
         subtree.left = left.right;
         subtree.update();
         left.right = subtree;
@@ -138,7 +141,7 @@ final class WatcherIndex {
     }
 
     private static Node rotateLeft(Node subtree) {
-        Node right = subtree.right;
+        Node right = Objects.requireNonNull(subtree.right);
         subtree.right = right.left;
         subtree.update();
         right.left = subtree;
@@ -213,7 +216,7 @@ final class WatcherIndex {
         @Nullable Node right;
 
         /** The largest range end in this subtree, or null if unbounded. */
-        byte[] maxEnd;
+        byte @Nullable [] maxEnd;
 
         Node(KeyRange range, int priority) {
             this.range = range;
@@ -228,7 +231,7 @@ final class WatcherIndex {
             return this;
         }
 
-        private void extendMaxEnd(byte[] end) {
+        private void extendMaxEnd(byte @Nullable [] end) {
             if (compareEnds(end, maxEnd) > 0) maxEnd = end;
         }
     }

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -74,7 +75,7 @@ public abstract class BlackBoxContract {
             if (bytes.length > 0) names.add(name);
         });
         String name = names.get(random.nextInt(names.size()));
-        byte[] bytes = image.get(name).clone();
+        byte[] bytes = Objects.requireNonNull(image.get(name)).clone();
         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
         TreeMap<String, byte[]> corrupted = new TreeMap<>(image);
         corrupted.put(name, bytes);
@@ -177,7 +178,7 @@ public abstract class BlackBoxContract {
                     name,
                     mixBlocks(
                             old == null ? new byte[0] : old,
-                            updated == null ? old : updated,
+                            updated == null ? Objects.requireNonNull(old) : updated,
                             random));
         }
         return mix;

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -89,7 +90,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
      * Runs random operations until the power fails. Returns null if it failed before the log was
      * open.
      */
-    private LogHistory runLogUntilPowerLoss(
+    private @Nullable LogHistory runLogUntilPowerLoss(
             SimulatedDisk disk, Random random, @Nullable LogModel expected) {
         disk.powerOffAfter(random.nextInt(random.nextBoolean() ? 30 : 300));
         RaftLog log;
@@ -205,7 +206,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
     }
 
-    private StateHistory runStateUntilPowerLoss(
+    private @Nullable StateHistory runStateUntilPowerLoss(
             SimulatedDisk disk, Random random, @Nullable StateModel expected) {
         disk.powerOffAfter(random.nextInt(random.nextBoolean() ? 60 : 600));
         StateStore store;
@@ -654,6 +655,9 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     if (size > 0) paths.add(path);
                 });
         Path path = paths.get(random.nextInt(paths.size()));
-        disk.flipBit(path, random.nextInt(disk.files().get(path)), random.nextInt(8));
+        disk.flipBit(
+                path,
+                random.nextInt(Objects.requireNonNull(disk.files().get(path))),
+                random.nextInt(8));
     }
 }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -52,10 +53,11 @@ final class FileLossInjector {
             return;
         }
         current.forEach((name, bytes) -> {
-            int offset =
-                    observed.containsKey(name) ? Arrays.mismatch(observed.get(name), bytes) : -1;
+            byte[] previous = observed.get(name);
+            if (previous == null) return;
+            int offset = Arrays.mismatch(previous, bytes);
             if (offset < 0) return;
-            boolean appended = offset == observed.get(name).length;
+            boolean appended = offset == previous.length;
             boundaries
                     .computeIfAbsent(name, _ -> new TreeSet<>())
                     .add(appended ? offset : offset & ~7);
@@ -75,7 +77,7 @@ final class FileLossInjector {
         DirectoryImages.delete(intact);
         for (String name : image.keySet()) {
             TreeMap<String, byte[]> corrupted = new TreeMap<>(image);
-            byte[] bytes = corrupted.remove(name);
+            byte[] bytes = Objects.requireNonNull(corrupted.remove(name));
             runTrial(name + " deleted", corrupted, verifier);
             Set<Integer> lengths = new TreeSet<>(List.of(0, bytes.length / 2, bytes.length - 1));
             lengths.addAll(boundaries.getOrDefault(name, Set.of()));
@@ -127,7 +129,7 @@ final class FileLossInjector {
         try {
             verifier.accept(path);
         } catch (StorageException.CorruptionException e) {
-            String message = e.getMessage();
+            String message = String.valueOf(e.getMessage());
             assertTrue(
                     message.contains(path.toString()),
                     "the message does not name the directory: " + message);

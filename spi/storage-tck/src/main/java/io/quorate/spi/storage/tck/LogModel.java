@@ -29,7 +29,7 @@ record LogModel(
         long compactedIndex,
         List<LogEntry> entries,
         HardState hardState,
-        LogIdentity identity) {
+        @Nullable LogIdentity identity) {
 
     static LogModel of(RaftLog log) {
         long base = log.baseIndex();
@@ -45,14 +45,14 @@ record LogModel(
         return index == base ? baseTerm : entries.get((int) (index - base - 1)).term();
     }
 
-    LogModel append(List<LogEntry> added, @Nullable HardState stateOrNull) {
+    LogModel append(List<LogEntry> added, @Nullable HardState newHardState) {
         List<LogEntry> next = entries;
         if (!added.isEmpty()) {
             int kept = (int) (added.getFirst().index() - base - 1);
             next = new ArrayList<>(entries.subList(0, kept));
             next.addAll(added);
         }
-        HardState state = stateOrNull == null ? hardState : stateOrNull;
+        HardState state = newHardState == null ? hardState : newHardState;
         return new LogModel(base, baseTerm, compactedIndex, next, state, identity);
     }
 

@@ -14,7 +14,6 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +38,7 @@ public abstract class RaftLogContract {
     private static final long TIMEOUT_SECONDS = 60;
 
     @TempDir Path directory;
-    private @Nullable RaftLog log;
+    private RaftLog log;
 
     /** Returns the provider under test. */
     protected abstract StorageProvider provider();

@@ -244,7 +244,9 @@ public abstract class ReopenContract {
         RaftLog log = openLog();
         StorageException.LockedException locked =
                 assertThrows(StorageException.LockedException.class, this::openLog);
-        assertTrue(locked.getMessage().contains(directory.toString()), locked.getMessage());
+        assertTrue(
+                String.valueOf(locked.getMessage()).contains(directory.toString()),
+                locked.getMessage());
         log.close();
         openLog().close();
     }
@@ -254,7 +256,9 @@ public abstract class ReopenContract {
         StateStore store = openState();
         StorageException.LockedException locked =
                 assertThrows(StorageException.LockedException.class, this::openState);
-        assertTrue(locked.getMessage().contains(directory.toString()), locked.getMessage());
+        assertTrue(
+                String.valueOf(locked.getMessage()).contains(directory.toString()),
+                locked.getMessage());
         store.close();
         openState().close();
     }

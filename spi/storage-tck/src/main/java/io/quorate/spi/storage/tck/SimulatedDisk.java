@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -144,10 +145,11 @@ public final class SimulatedDisk implements FileIo {
     private record Write(Inode inode, int position, byte[] bytes) {}
 
     /** An atomic change to a directory: a name removed, a name added, or both for a rename. */
-    private record DirectoryChange(@Nullable Path removed, @Nullable Path added, Inode inode) {
+    private record DirectoryChange(
+            @Nullable Path removed, @Nullable Path added, @Nullable Inode inode) {
         void apply(Map<Path, Inode> names) {
             if (removed != null) names.remove(removed);
-            if (added != null) names.put(added, inode);
+            if (added != null && inode != null) names.put(added, inode);
         }
     }
 
@@ -302,7 +304,7 @@ public final class SimulatedDisk implements FileIo {
 
     /** Silently flips one bit of a file. */
     public synchronized void flipBit(Path path, int offset, int bit) {
-        Inode inode = files.get(path);
+        Inode inode = Objects.requireNonNull(files.get(path), "no such file");
         inode.bytes[offset] ^= (byte) (1 << bit);
         if (offset < inode.syncedSize) inode.synced[offset] ^= (byte) (1 << bit);
     }
@@ -319,7 +321,7 @@ public final class SimulatedDisk implements FileIo {
         if (mode == Mode.CREATE_NEW) {
             before(Operation.CREATE, path);
             if (files.containsKey(path)) throw new FileAlreadyExistsException(path.toString());
-            change(path.getParent(), new DirectoryChange(null, path, new Inode()));
+            change(path, new DirectoryChange(null, path, new Inode()));
         } else {
             before(Operation.OPEN, path);
         }
@@ -333,14 +335,14 @@ public final class SimulatedDisk implements FileIo {
         before(Operation.RENAME, from);
         Inode inode = files.get(from);
         if (inode == null) throw new FileNotFoundException(from.toString());
-        change(from.getParent(), new DirectoryChange(from, to, inode));
+        change(from, new DirectoryChange(from, to, inode));
     }
 
     @Override
     public synchronized void delete(Path path) throws IOException {
         before(Operation.DELETE, path);
         if (!files.containsKey(path)) throw new FileNotFoundException(path.toString());
-        change(path.getParent(), new DirectoryChange(path, null, null));
+        change(path, new DirectoryChange(path, null, null));
     }
 
     /** Does nothing, because directories are implicit on this disk. */
@@ -358,7 +360,7 @@ public final class SimulatedDisk implements FileIo {
     public synchronized List<Path> list(Path directory) throws IOException {
         requirePower();
         List<Path> paths = new ArrayList<>();
-        for (Path path : files.keySet()) if (path.getParent().equals(directory)) paths.add(path);
+        for (Path path : files.keySet()) if (directory.equals(path.getParent())) paths.add(path);
         return paths;
     }
 
@@ -387,7 +389,8 @@ public final class SimulatedDisk implements FileIo {
         };
     }
 
-    private void change(Path directory, DirectoryChange change) {
+    private void change(Path file, DirectoryChange change) {
+        Path directory = Objects.requireNonNull(file.getParent(), "a file needs a directory");
         change.apply(files);
         pending.computeIfAbsent(directory, ignored -> new ArrayList<>()).add(change);
     }

@@ -11,6 +11,8 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +86,7 @@ abstract class SimulatedDiskContract {
      * Appends an entry with a hard state and waits for it. Returns the failure, or null if the
      * batch is durable.
      */
-    static StorageException tryAppend(RaftLog log, int bytes) {
+    static @Nullable StorageException tryAppend(RaftLog log, int bytes) {
         try {
             long next = log.lastIndex() + 1;
             List<LogEntry> entry = List.of(RaftLogContract.entry(next, 1, bytes));

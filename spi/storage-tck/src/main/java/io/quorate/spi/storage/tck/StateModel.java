@@ -12,10 +12,13 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +41,11 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
     }
 
     private static TreeMap<byte[], byte[]> readRange(
-            ReadView view, Keyspace keyspace, byte[] from, byte[] to, boolean descending) {
+            ReadView view,
+            Keyspace keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            boolean descending) {
         TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
         byte[] last = null;
         try (Cursor cursor = view.cursor(keyspace, from, to, descending)) {
@@ -54,6 +61,10 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return map;
     }
 
+    private TreeMap<byte[], byte[]> content(Keyspace keyspace) {
+        return Objects.requireNonNull(keyspaces.get(keyspace));
+    }
+
     private StateModel copy(LogPosition position) {
         Map<Keyspace, TreeMap<byte[], byte[]>> copy = new HashMap<>();
         keyspaces.forEach((keyspace, map) -> copy.put(keyspace, new TreeMap<>(map)));
@@ -63,7 +74,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
     /** Returns the model after committing one put at the next index. */
     StateModel with(Keyspace keyspace, byte[] key, byte[] value) {
         StateModel next = copy(new LogPosition(applied.index() + 1, applied.term()));
-        next.keyspaces.get(keyspace).put(key, value);
+        next.content(keyspace).put(key, value);
         return next;
     }
 
@@ -104,7 +115,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             Keyspace keyspace =
                     StateStoreContract.KEYSPACES.get(
                             random.nextInt(StateStoreContract.KEYSPACES.size()));
-            TreeMap<byte[], byte[]> map = keyspaces.get(keyspace);
+            TreeMap<byte[], byte[]> map = content(keyspace);
             byte[] key = randomKey(random);
             int roll = random.nextInt(200);
             if (roll == 0) {
@@ -141,7 +152,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         onAttempt.accept(next);
         try (SnapshotInstaller install = store.beginInstall(position)) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                next.keyspaces.get(keyspace).forEach((k, v) -> install.put(keyspace, k, v));
+                next.content(keyspace).forEach((k, v) -> install.put(keyspace, k, v));
             }
             install.commit();
         }
@@ -159,15 +170,14 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         try (ReadView view = store.view()) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
                 NavigableMap<byte[], byte[]> expected =
-                        keyspaces.get(keyspace).subMap(from, true, to, false);
+                        content(keyspace).subMap(from, true, to, false);
                 for (boolean descending : new boolean[] {false, true}) {
                     String difference =
                             difference(expected, readRange(view, keyspace, from, to, descending));
                     assertEquals("", difference);
                 }
                 byte[] key = randomKey(random);
-                assertTrue(
-                        Arrays.equals(keyspaces.get(keyspace).get(key), view.get(keyspace, key)));
+                assertTrue(Arrays.equals(content(keyspace).get(key), view.get(keyspace, key)));
             }
         }
     }
@@ -180,9 +190,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             if (!view.applied().equals(applied)) return view.applied() + ", not " + applied;
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
                 String actual =
-                        difference(
-                                keyspaces.get(keyspace),
-                                readRange(view, keyspace, null, null, false));
+                        difference(content(keyspace), readRange(view, keyspace, null, null, false));
                 if (!actual.isEmpty()) return keyspace + ": " + actual;
             }
         }

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +51,7 @@ public abstract class StateStoreContract {
     static final long MIN_BATCH_LIMIT_BYTES = 64 << 20;
 
     @TempDir Path directory;
-    private @Nullable StateStore store;
+    private StateStore store;
     private long index;
 
     /** Returns the provider under test. */
@@ -108,7 +109,11 @@ public abstract class StateStoreContract {
     }
 
     private static List<byte[]> keys(
-            ReadView view, Keyspace keyspace, byte[] from, byte[] to, boolean descending) {
+            ReadView view,
+            Keyspace keyspace,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            boolean descending) {
         List<byte[]> keys = new ArrayList<>();
         try (Cursor cursor = view.cursor(keyspace, from, to, descending)) {
             while (cursor.next()) {
@@ -256,7 +261,7 @@ public abstract class StateStoreContract {
             try (ReadView view = store.view();
                     Cursor cursor = view.cursor(KEYS, null, null, round == 1)) {
                 while (cursor.next()) {
-                    byte[] value = view.get(KEYS, cursor.key());
+                    byte[] value = Objects.requireNonNull(view.get(KEYS, cursor.key()));
                     for (int bufferSize : new int[] {0, 16, 128, 1000}) {
                         assertPrefixAndSuffix(value, cursor, bufferSize, bufferSize / 8);
                         assertPrefixAndSuffix(value, cursor, bufferSize / 8, bufferSize);
