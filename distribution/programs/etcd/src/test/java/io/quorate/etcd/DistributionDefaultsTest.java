@@ -81,7 +81,7 @@ class DistributionDefaultsTest {
         "--storage-stat=rocks, not defined: -storage-stat",
         "--snapshot-count=many, invalid value",
         "--config-file=a, cannot have a default",
-        "storage-state: rocks, write --flag=value"
+        "storage-state: rocks, expected --flag=value"
     })
     void invalidDefaultFailsTheCommand(String line, String expectedMessage) throws IOException {
         writeDistribution(line);

@@ -51,7 +51,7 @@ public final class DistributionDefaults {
             throw new ConfigException(
                     "invalid default in " + DistributionConfig.FILE + ": " + e.getMessage(), e);
         } catch (IOException e) {
-            throw new ConfigException(e.getMessage(), e);
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 

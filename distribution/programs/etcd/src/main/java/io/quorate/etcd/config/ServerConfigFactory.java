@@ -178,7 +178,7 @@ public final class ServerConfigFactory {
         try {
             return RotatingFile.RotationConfig.parse(values.string(flag));
         } catch (IllegalArgumentException e) {
-            throw new ConfigException(e.getMessage(), e);
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -218,7 +218,7 @@ public final class ServerConfigFactory {
             return MemberUrl.parseList(
                     text.isEmpty() ? ServerFlags.get(flag).defaultValue() : text);
         } catch (InvalidValueException e) {
-            throw new ConfigException(e.getMessage(), e);
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -342,7 +342,7 @@ public final class ServerConfigFactory {
                     values.string("tls-max-version"),
                     values.list("cipher-suites"));
         } catch (IllegalArgumentException e) {
-            throw new ConfigException(e.getMessage(), e);
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -512,7 +512,7 @@ public final class ServerConfigFactory {
                             ServerConfigFactory::parseTokenTtl),
                     intValue("bcrypt-cost"));
         } catch (IllegalArgumentException e) {
-            throw new ConfigException(e.getMessage());
+            throw new ConfigException(String.valueOf(e.getMessage()));
         }
     }
 

@@ -251,7 +251,7 @@ public record ServerFlag(
                 try {
                     return Log.Level.parse(text).name();
                 } catch (ConfigException e) {
-                    throw new InvalidValueException(e.getMessage());
+                    throw new InvalidValueException(String.valueOf(e.getMessage()));
                 }
             }
         },

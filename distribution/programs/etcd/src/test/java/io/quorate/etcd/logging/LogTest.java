@@ -135,7 +135,7 @@ class LogTest {
         captured.log().logger("library").warn("took {} ms", 5, new IOException("slow"));
         assertTrue(
                 captured.containsLine(
-                        "\"logger\":\"library\",\"caller\":\"launcher/LogTest.java:",
+                        "\"logger\":\"library\",\"caller\":\"logging/LogTest.java:",
                         "\"msg\":\"took 5 ms\",\"error\":\"slow\"}"),
                 captured.text());
     }

@@ -37,7 +37,11 @@ public final class FileAuditListener implements AuditListener {
                         path,
                         rules,
                         clock,
-                        task -> Thread.ofPlatform().daemon().name("tidy-audit").start(task));
+                        task ->
+                                Thread.ofPlatform()
+                                        .daemon()
+                                        .name("audit-rotation-cleanup")
+                                        .start(task));
     }
 
     @Override

@@ -80,7 +80,8 @@ final class LeaseEndpoints implements HttpService {
             response.header(type);
             response.send(result);
         } catch (IllegalArgumentException e) {
-            PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, e.getMessage());
+            PlainResponses.sendError(
+                    request, response, Status.BAD_REQUEST_400, String.valueOf(e.getMessage()));
         } catch (CompletionException e) {
             if (!(e.getCause() instanceof EtcdException rejection)) throw e;
             sendError(request, response, rejection.error());

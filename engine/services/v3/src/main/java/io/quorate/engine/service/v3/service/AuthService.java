@@ -142,7 +142,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 LOG.log(
                         Level.WARNING,
                         "invalid authentication was requested",
-                        LogFields.of("user", user, "error", rejection.getMessage()));
+                        LogFields.of("user", user, "error", rejection.error().message()));
             }
             throw rejection;
         }
