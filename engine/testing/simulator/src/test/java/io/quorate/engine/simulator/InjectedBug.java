@@ -35,11 +35,11 @@ enum InjectedBug {
             "raft/src/main/java/io/quorate/engine/raft/ReadOnly.java",
             """
                     if (round.length != Long.BYTES) return;
-                    // No more can be confirmed than was asked.
-                    long number = Math.min((long) LONG.get(round, 0), confirmed + waiting.size());
+                    // A response cannot acknowledge reads that were never requested.
+                    long number = Math.min((long) LONG.get(round, 0), confirmed + pending.size());
             """,
             """
-                    long number = confirmed + waiting.size();
+                    long number = confirmed + pending.size();
             """),
     READ_BEFORE_OWN_TERM_COMMITTED(
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
@@ -59,12 +59,12 @@ enum InjectedBug {
                     "if (id.index() <= committed || id.term() == 0) return false;"),
             new Mutant.Edit(
                     "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
-                    "MESSAGE_BYTES_MAX = 1 << 20;",
-                    "MESSAGE_BYTES_MAX = 0;")),
+                    "MAX_MESSAGE_BYTES = 1 << 20;",
+                    "MAX_MESSAGE_BYTES = 0;")),
     VOTE_FOR_AN_OLDER_LOG(
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",
-            "if (free && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",
-            "if (free) {"),
+            "if (canVote && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",
+            "if (canVote) {"),
     APPLY_BEFORE_DURABLE(
             "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
             "return applyUnstable ? committed : Math.min(committed, unstable.offset() - 1);",
@@ -75,19 +75,19 @@ enum InjectedBug {
             "if (false) {"),
     STALE_APPEND_TRUNCATES_LOG(
             "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
-            "int from = firstNotHeld(entries);",
+            "int from = findFirstNew(entries);",
             "int from = 0;"),
     SNAPSHOT_WITHOUT_MEMBERSHIP(
             "node/src/main/java/io/quorate/engine/node/snapshot/OutgoingSnapshots.java",
-            "RaftMembership.of(view)",
+            "ConfStates.of(view)",
             "io.quorate.engine.raft.protocol.ConfState.EMPTY"),
     LOG_COMPACTED_BEFORE_STATE_IS_DURABLE(
             "node/src/main/java/io/quorate/engine/node/apply/Checkpointer.java",
-            "state.commit(Durability.FORCE);\n",
+            "state.commit(Durability.SYNC);\n",
             "state.commit(Durability.LAZY);\n"),
     LOG_NOT_RESET_AFTER_SNAPSHOT(
             "node/src/main/java/io/quorate/engine/node/raft/SnapshotApplier.java",
-            "        storage.reset(at.index(), at.term());\n",
+            "        storage.reset(position.index(), position.term());\n",
             ""),
     ENTRY_APPLIED_AGAIN(
             new Mutant.Edit(
@@ -105,29 +105,34 @@ enum InjectedBug {
             "            raft.propose(entries);\n            raft.propose(entries);\n"),
     APPLY_DEPENDS_ON_THE_MEMBER(
             "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
-            "        boolean fits = quota.admits(command, state.uncommittedBytes());\n",
-            "        boolean fits = quota.admits(command, state.uncommittedBytes());\n"
+            "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n",
+            "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n"
                     + "        if (proposal != null && command instanceof Command.DeleteRange) {\n"
                     + "            command = new Command.Compact(1, false);\n"
                     + "        }\n"),
     USERS_NOT_RELOADED_WITH_A_SNAPSHOT(
             "state/src/main/java/io/quorate/engine/state/StateMachine.java",
-            "            content = Content.of(view, store, options, history);\n",
-            "            AuthStore old = content.auth();\n"
-                    + "            Content read = Content.of(view, store, options, history);\n"
-                    + "            content = new Content(read.writer(), read.leases(),"
-                    + " read.compaction(), read.membership(), read.alarms(), read.downgrade(),"
-                    + " old, read.meta());\n"),
+            "            components = StateComponents.load(view, store, options, history);\n",
+            """
+            var loaded = StateComponents.load(view, store, options, history);
+            components = new StateComponents(
+                    loaded.writer(), loaded.leases(), loaded.compactor(), loaded.membership(),
+                    loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());
+            """),
     ROLE_REVOCATION_NOT_PERSISTED(
             "state/src/main/java/io/quorate/engine/state/auth/AuthStore.java",
-            "            batch.put(Keyspaces.AUTH_USERS, AuthRows.utf8(user.name()),"
-                    + " AuthRows.encode(changed));\n",
+            """
+                        batch.put(
+                                Keyspaces.AUTH_USERS,
+                                AuthRecordCodec.utf8(user.name()),
+                                AuthRecordCodec.encode(changed));
+            """,
             ""),
     PERMISSION_CHECKED_BY_PROPOSER_ONLY(
             "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
-            "            Result result = state.apply(command, request.caller(), at);\n",
+            "            Result result = state.apply(command, request.caller(), position);\n",
             "            Result result = state.apply(command,"
-                    + " proposal != null ? request.caller() : state.auth().root(), at);\n"),
+                    + " proposal != null ? request.caller() : state.auth().root(), position);\n"),
     JOINER_REJECTS_ITS_EARLIER_STATE(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",
@@ -151,7 +156,7 @@ enum InjectedBug {
     GAUGES_NOT_RELOADED_WITH_A_SNAPSHOT(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/apply/ApplyObserver.java",
-            "metrics.load(identity.memberId(), state);",
+            "metrics.reloadStateGauges(identity.memberId(), state);",
             "");
 
     private final Scenario scenario;

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * no fault hooks, and the test fails if the mutated code changes.
  */
 final class Mutant {
-    private static final Path ENGINE = Path.of("..");
+    private static final Path ENGINE = Path.of("../..");
 
     private final Method run;
     private final Object scenario;
