@@ -158,8 +158,7 @@ public final class SimulatedLog implements RaftLog {
     }
 
     @Override
-    public synchronized CompletableFuture<Void> append(
-            List<LogEntry> batch, HardState hardStateOrNull) {
+    public synchronized CompletableFuture<Void> append(List<LogEntry> batch, HardState hardState) {
         if (closed) {
             throw new StorageException.ClosedException("the simulated log");
         }
@@ -169,7 +168,7 @@ public final class SimulatedLog implements RaftLog {
             throw new IllegalArgumentException(
                     "the append leaves a gap or overwrites a committed entry");
         }
-        perform(new Append(List.copyOf(batch), hardStateOrNull));
+        perform(new Append(List.copyOf(batch), hardState));
         CompletableFuture<Void> durable = new CompletableFuture<>();
         waiting.add(new PendingSync(ops.size(), lastIndex(), durable));
         disk.execute(this::sync);

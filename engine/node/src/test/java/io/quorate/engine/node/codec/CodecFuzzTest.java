@@ -58,23 +58,10 @@ class CodecFuzzTest {
                 encode(MessageType.SNAP, List.of(), snapshot));
     }
 
-    private static byte[] encode(MessageType type, List<Entry> entries, Snapshot snapshotOrNull) {
+    private static byte[] encode(MessageType type, List<Entry> entries, Snapshot snapshot) {
         return RaftMessageCodec.encode(
                 new Message(
-                        type,
-                        1,
-                        2,
-                        2,
-                        2,
-                        3,
-                        entries,
-                        3,
-                        0,
-                        snapshotOrNull,
-                        false,
-                        0,
-                        KEY,
-                        List.of()));
+                        type, 1, 2, 2, 2, 3, entries, 3, 0, snapshot, false, 0, KEY, List.of()));
     }
 
     @FuzzTarget(
