@@ -28,7 +28,7 @@ final class CompletionScriptIT {
                 tool,
                 """
                 #!/bin/sh
-                echo "$@" >>"$0.asked"
+                echo "$@" >>"$0.args"
                 printf 'member\\nmake-mirror\\n:4\\n'
                 """);
         Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwx------"));
@@ -49,6 +49,6 @@ final class CompletionScriptIT {
         bash.waitFor(60, TimeUnit.SECONDS);
         assertEquals("member\n", stdout, stderr);
         assertEquals(
-                "__completeNoDesc -w json me\n", Files.readString(directory.resolve("tool.asked")));
+                "__completeNoDesc -w json me\n", Files.readString(directory.resolve("tool.args")));
     }
 }

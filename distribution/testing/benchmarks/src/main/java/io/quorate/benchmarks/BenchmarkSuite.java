@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, and the
- * page's tables. When there is less time than everything wants, windows and numbers of keys shrink
- * by the same factor; what comes late has fewer rounds, or is left out and named.
+ * Runs the benchmarks behind {@code docs/reference/performance.md}, comparing Quorate with etcd. If the time budget is too small, measurement windows and key counts shrink by the same factor, and later steps run fewer rounds or are skipped and reported.
  */
 final class BenchmarkSuite {
     /**
@@ -91,9 +89,11 @@ final class BenchmarkSuite {
     record Step(String name, List<String> args) {}
 
     /**
-     * @param results the folder of JSON files
-     * @param page with places for tables
-     */
+ * Options of the {@code all} command.
+ * 
+ * @param results the directory for the JSON files
+ * @param page a Markdown page with table placeholders
+ */
     record Config(
             Path ours,
             Path etcd,

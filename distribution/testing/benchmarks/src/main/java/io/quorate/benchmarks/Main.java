@@ -22,103 +22,105 @@ import java.util.Optional;
 /** Entry point of the benchmark tool. */
 public final class Main {
     private static final String USAGE =
-            """
-            usage: run load       --server NAME=FILE [--server NAME=FILE] [options]
-                   run json | watch | proxy | keepalive | v2 | neighbour | snapshot | fsyncs | start
-                       | memory | failover | catch-up | compaction | defragmentation | disk-stall
-                       | steady | restart | gap | idle, with the same
-                   run state | log --backend NAME [options]
-                   run member      --server NAME=FILE [options]
-                   run all         --etcd FILE [options]
-                   run report
-                   run jmh         [options of JMH]
+"""
+Usage: run SCENARIO --server NAME=FILE [--server NAME=FILE] [options]
+       run state | log --backend NAME [options]
+       run member --server NAME=FILE [options]
+       run all --etcd FILE [options]
+       run report [options]
+       run jmh [JMH options]
 
-            Each server is started in turn on a fresh data directory, in each of the rounds.
-            load drives it with calls
-              --workloads LIST    of put, range, serializable, prefix (ranges of 1,000 keys), txn
-                                  (half put, half read), kubernetes (updates by revision, reads,
-                                  lists, a watch); in this order (put,range,serializable)
-              --connections LIST  HTTP/2 connections (4)
-              --clients LIST      calls under way at any time, over all connections (64)
-              --key-bytes LIST    (16)
-              --value-bytes LIST  (256)
-              --keys N            distinct keys (10000)
-              --rate LIST         an open loop of so many calls a second; latencies begin when a
-                                  call is due. Without it a closed loop
-              --members N         of the cluster (1)
-              --target WHICH      members that the clients talk to: all, leader (all)
-              --warm-up SECONDS   not measured (5)
-              --duration SECONDS  measured (10)
-              --total N           measure N calls instead of a duration
-              --rounds N          how often each server is started and measured (3)
-              Of lists, with commas between, every combination is measured.
-            steady puts, reads as often and watches 100 ranges, from a cluster's start on
-              --rate LIST         puts a second, with a new cluster for each (100,500,2000)
-              --members N         (3)
-              --warm-up SECONDS   since the start; drawn, but not counted (10)
-            restart does so at --rate (500) while one member after the other is restarted
-            gap does so for --duration (600) on --keys (1000000) revisions, with a snapshot to a client
-            and their compaction on the way
-            idle measures CPU and memory of --members (3) that nobody calls
-            json does as load does with --workloads (put,range) by gRPC, then as JSON over HTTP/1.1 with a
-              connection for each client
-              --clients LIST      (100)
-            watch puts one key and waits until every watcher has the event, again and again
-              --watchers LIST     of that key, one stream for each connection (1000)
-            proxy does so with --keys (100) through each server's grpc-proxy, before a member of the first
-            keepalive renews leases, each client on a stream of its own
-              --leases N          (1000)
-            v2 puts and gets keys of the v2 API, each client on a connection of HTTP/1.1
-              --clients LIST      (100)
-            neighbour puts without and beside a client that sends 10,000 puts a second and may
-              send 1,000 (--limits, which only ours has)
-              --clients LIST      (100)
-            snapshot streams the database of --keys (100000) to a client
-            fsyncs tells how often puts force the log, with --clients 1,10,100,1000
-            start measures the time from exec to the first answered Range, and idle memory
-              --keys N            also with so many keys (0)
-              --rounds N          (5)
-              --idle SECONDS      before memory is read (5)
-            memory is start with 1000000 keys and one round
-            failover kills the leader of a cluster and waits for the next one's answers
-              --members N         (3)
-              --kills N           (5)
-            catch-up adds an empty member to one with --keys (1000000)
-            compaction puts before and in the compaction of --keys revisions (500000)
-            defragmentation does so in the defragmentation of --keys (400000)
-            disk-stall reads and puts while some fsyncs take a second; needs strace
-            state measures a storage plugin's state store alone: put, get, range, open, compaction, disk
-            log measures its Raft log alone, beside pwrite and fdatasync in C, in turn
-            member does with a whole server what state does with a store
-              --keys N            rows (1000000)
-              --value-bytes N     (300)
-              --batch N           rows of a commit (1000)
-              --clients N         calls of a member under way at any time (256)
-              --rounds N          of a log (25)
-              --deletes no        a member keeps everything: no deletes, compaction, defragmentation
-              --setting KEY=VALUE of the plugin; may be given many times
-              --dir DIR, --json FILE as below
-            all others
-              --server-flag FLAG  passed to every server; may be given many times
-              --busy-loops N      threads that spin beside the servers (none)
-              --seconds N         begins no round that would probably end later
-              --dir DIR           where data directories are made (the system's temporary folder)
-              --json FILE         writes the results also as JSON
+In every round, each server starts on a fresh data directory. With two servers, the order
+alternates between rounds and the first is compared with the second. A LIST is comma-separated,
+and every combination is measured. Defaults are in parentheses.
 
-            all measures what docs/reference/performance.md shows, and makes its tables
-              --etcd FILE         the program to compare with
-              --ours FILE         (that of the unpacked tarball)
-              --seconds N         about how long it may take (1500)
-              --out DIR           for results (docs/reference/performance)
-              --page FILE         whose tables are made anew (docs/reference/performance.md)
-              --dir DIR           as above
-            report prints the tables of the results
-              --from DIR          (docs/reference/performance)
-              --into FILE         fills the page's places for tables instead of printing them
-            jmh measures hot paths inside; see the README
+Scenarios:
+load             throughput and latency of unary requests
+  --workloads LIST    in order, any of put, range, serializable, prefix (1,000 keys each),
+                      txn (half puts, half reads), kubernetes (conditional updates, reads,
+                      lists and a watch) (put,range,serializable)
+  --connections LIST  HTTP/2 connections (4)
+  --clients LIST      requests in flight, over all connections (64)
+  --key-bytes LIST    key size (16)
+  --value-bytes LIST  value size (256)
+  --keys N            distinct keys (10000)
+  --rate LIST         requests per second in an open loop, with latency measured from the
+                      scheduled time (closed loop)
+  --members N         cluster size (1)
+  --target WHICH      members that receive requests: all or leader (all)
+  --warm-up SECONDS   unmeasured time before the measurement (5)
+  --duration SECONDS  measurement window (10)
+  --total N           measure N requests instead of a duration
+  --rounds N          times each server is started and measured (3)
+steady           puts and reads at a fixed rate and 100 watches, from cluster start
+  --rate LIST         puts per second, each on a new cluster (100,500,2000)
+  --members N         cluster size (3)
+  --warm-up SECONDS   time since the start that is excluded from the statistics (10)
+restart          steady at --rate (500) during a rolling restart
+gap              steady for --duration (600) on --keys (1000000) revisions, with a
+                 snapshot download and a compaction
+idle             CPU and memory of --members (3) without clients
+json             load with --workloads (put,range) over gRPC, then as JSON over HTTP/1.1
+  --clients LIST      clients, with one HTTP connection each (100)
+watch            fan-out: repeatedly puts a key and waits until all watchers have the event
+  --watchers LIST     watchers of the key, on one stream per connection (1000)
+proxy            watch on --keys (100) through each server's grpc-proxy, in front of a
+                 member of the first server
+keepalive        lease renewals, on one stream per client
+  --leases N          number of leases (1000)
+v2               v2 API puts and gets
+  --clients LIST      clients, with one HTTP connection each (100)
+neighbour        puts with and without a noisy neighbour that sends 10,000 puts per second
+                 against a rate limit of 1,000 (--limits, Quorate only)
+  --clients LIST      requests in flight (100)
+snapshot         snapshot download of a database with --keys (100000)
+fsyncs           WAL fsyncs per put, with --clients (1,10,100,1000)
+start            time from process start to the first Range response, and idle memory
+  --keys N            also restart with N keys (0)
+  --rounds N          number of rounds (5)
+  --idle SECONDS      idle time before memory is read (5)
+memory           start with 1000000 keys and one round
+failover         time from killing the leader to the next successful request
+  --members N         cluster size (3)
+  --kills N           leader kills per round (5)
+catch-up         time for an empty member to catch up with --keys (1000000)
+compaction       puts before and during the compaction of --keys (500000) revisions
+defragmentation  puts before and during the defragmentation of --keys (400000)
+disk-stall       reads and puts while some fsyncs take a second; requires strace
 
-            With two servers the first is compared with the second; rounds alternate in order.
-            """;
+Options of all scenarios:
+  --server-flag FLAG  flag passed to every server; repeatable
+  --busy-loops N      spinning threads that compete with the servers for CPU (none)
+  --seconds N         time budget; rounds that would exceed it are skipped
+  --dir DIR           parent of the data directories (the system's temporary directory)
+  --json FILE         also write the results as JSON
+
+Storage benchmarks:
+state            a plugin's state store: put, get, range, open, compaction, disk usage
+log              a plugin's Raft log, compared with pwrite and fdatasync in C
+member           like state, but against a whole server
+  --keys N            number of records (1000000)
+  --value-bytes N     value size (300)
+  --batch N           records per commit (1000)
+  --clients N         requests in flight, for member (256)
+  --rounds N          number of rounds, for log (25)
+  --deletes no        skip deletes, compaction and defragmentation, for member
+  --setting KEY=VALUE plugin setting; repeatable
+  --dir DIR, --json FILE  as above
+
+Suite and reports:
+all              runs the standard suite and updates the published tables
+  --etcd FILE         etcd binary to compare with
+  --ours FILE         Quorate's bin/etcd (the one in the build's tarball directory)
+  --seconds N         approximate time budget (3480)
+  --out DIR           directory for results (docs/reference/performance)
+  --page FILE         page with tables to update (docs/reference/performance.md)
+  --dir DIR           as above
+report           prints stored results as Markdown tables
+  --from DIR          directory of results (docs/reference/performance)
+  --into FILE         update the tables in this page instead of printing them
+jmh              runs the microbenchmarks; see the README
+""";
 
     private Main() {}
 

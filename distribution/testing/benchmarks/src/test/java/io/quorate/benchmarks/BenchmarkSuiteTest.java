@@ -17,7 +17,7 @@ final class BenchmarkSuiteTest {
     private static final BenchmarkSuite.Config CONFIG =
             new BenchmarkSuite.Config(
                     Path.of("ours"),
-                    Path.of("theirs"),
+                    Path.of("etcd"),
                     Path.of("out"),
                     Path.of("page"),
                     BenchmarkSuite.DEFAULT_TIME_BUDGET,

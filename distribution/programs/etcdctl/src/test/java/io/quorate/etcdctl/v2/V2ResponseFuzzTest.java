@@ -13,10 +13,10 @@ class V2ResponseFuzzTest {
     void response(byte[] input) throws V2Exception {
         if (input.length == 0) return;
         int status = input[0] == 'e' ? 404 : 200;
-        var answer =
+        var response =
                 new HttpExchange.V2Response(status, Map.of(), ByteStrings.of(input).substring(1));
-        if (input[0] == 'm') V2Client.read(answer, V2Member::read);
-        else V2Event.of(answer).toJson();
+        if (input[0] == 'm') V2Client.read(response, V2Member::read);
+        else V2Event.of(response).toJson();
     }
 
     static List<String> responseSeeds() {

@@ -75,9 +75,9 @@ final class NamespaceTest {
     void unboundedRangeIsLimitedToNamespace() {
         direct.kv().put("a0", "just past namespace a/");
         clientA.kv().put("k", "ours");
-        clientB.kv().put("k", "theirs");
+        clientB.kv().put("k", "other");
         assertEquals("ours", clientA.kv().get("k").orElseThrow().getValue().toStringUtf8());
-        assertEquals("theirs", direct.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
+        assertEquals("other", direct.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
         assertEquals(List.of("k"), allKeys(clientA));
         List<String> streamed = new ArrayList<>();
         var range = RangeRequest.newBuilder().setKey(Keys.of("k")).setRangeEnd(Keys.unboundedEnd());

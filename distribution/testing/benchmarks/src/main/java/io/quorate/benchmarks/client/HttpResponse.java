@@ -24,7 +24,7 @@ public record HttpResponse(int status, byte[] body) {
      */
     public static Optional<HttpResponse> parse(byte[] bytes, int length) throws IOException {
         var buffer = new SessionInputBufferImpl(BUFFER_BYTES);
-        var in = new Received(bytes, length);
+        var in = new PartialInputStream(bytes, length);
         try {
             ClassicHttpResponse head = new DefaultHttpResponseParser().parse(buffer, in);
             long bodyBytes = DefaultContentLengthStrategy.INSTANCE.determineLength(head);
@@ -42,8 +42,8 @@ public record HttpResponse(int status, byte[] body) {
     }
 
     /** Throws at its end, which HttpCore would otherwise accept as the end of a line. */
-    private static final class Received extends FilterInputStream {
-        Received(byte[] bytes, int length) {
+    private static final class PartialInputStream extends FilterInputStream {
+        PartialInputStream(byte[] bytes, int length) {
             super(new ByteArrayInputStream(bytes, 0, length));
         }
 

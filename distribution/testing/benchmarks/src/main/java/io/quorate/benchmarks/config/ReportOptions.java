@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Options of the {@code charts} and {@code report} commands.
+ * Options of the {@code report} command.
  *
  * @param from the directory of result files
  * @param into a Markdown page with table placeholders

@@ -17,9 +17,8 @@ import java.util.stream.Collectors;
 /** Renders results as Markdown tables with the median of all rounds and the range of the ratios. */
 public final class MarkdownTables {
     /**
-     * What a page has around what is made: {@code <!-- results: start -->} around a table, {@code
-     * load-*} of many files.
-     */
+ * Matches a table placeholder such as {@code <!-- results: start -->}. A name like {@code load-*} selects several result files.
+ */
     private static final Pattern PLACEHOLDER =
             Pattern.compile(
                     "(<!-- results: (\\S+) -->\n).*?(<!-- end of results -->)", Pattern.DOTALL);
@@ -56,10 +55,10 @@ public final class MarkdownTables {
     private MarkdownTables() {}
 
     /**
-     * The page with all its tables made anew; a place without results stays as it is.
-     *
-     * @param onMissing told of each place without results
-     */
+ * Returns the page with its tables regenerated. A placeholder without results is left unchanged.
+ * 
+ * @param onMissing receives the name of each placeholder without results
+ */
     public static String updatePage(
             String page, List<ResultFile> resultFiles, Consumer<String> onMissing) {
         return PLACEHOLDER

@@ -1,5 +1,2 @@
-/**
- * Collects benchmark results, stores them as JSON, and renders them as text tables, Markdown tables
- * and SVG charts.
- */
+/** Collects benchmark results, stores them as JSON, and renders them as text or Markdown tables. */
 package io.quorate.benchmarks.report;
