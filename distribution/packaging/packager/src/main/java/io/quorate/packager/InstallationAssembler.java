@@ -27,7 +27,7 @@ final class InstallationAssembler {
     private static final Pattern PLUGIN_FLAG =
             Pattern.compile(
                     "--(storage-log|storage-state|transport|discovery-plugin|audit-plugin)"
-+ " '([^ ']+)'");
+                            + " '([^ ']+)'");
 
     private final Recipe recipe;
     private final Path home;

@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs the benchmarks behind {@code docs/reference/performance.md}, comparing Quorate with etcd. If the time budget is too small, measurement windows and key counts shrink by the same factor, and later steps run fewer rounds or are skipped and reported.
+ * Runs the benchmarks behind {@code docs/reference/performance.md}, comparing Quorate with etcd. If
+ * the time budget is too small, measurement windows and key counts shrink by the same factor, and
+ * later steps run fewer rounds or are skipped and reported.
  */
 final class BenchmarkSuite {
     /**
@@ -89,11 +91,11 @@ final class BenchmarkSuite {
     record Step(String name, List<String> args) {}
 
     /**
- * Options of the {@code all} command.
- * 
- * @param results the directory for the JSON files
- * @param page a Markdown page with table placeholders
- */
+     * Options of the {@code all} command.
+     *
+     * @param results the directory for the JSON files
+     * @param page a Markdown page with table placeholders
+     */
     record Config(
             Path ours,
             Path etcd,

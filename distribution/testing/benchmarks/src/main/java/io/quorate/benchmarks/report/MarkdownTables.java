@@ -17,8 +17,9 @@ import java.util.stream.Collectors;
 /** Renders results as Markdown tables with the median of all rounds and the range of the ratios. */
 public final class MarkdownTables {
     /**
- * Matches a table placeholder such as {@code <!-- results: start -->}. A name like {@code load-*} selects several result files.
- */
+     * Matches a table placeholder such as {@code <!-- results: start -->}. A name like {@code
+     * load-*} selects several result files.
+     */
     private static final Pattern PLACEHOLDER =
             Pattern.compile(
                     "(<!-- results: (\\S+) -->\n).*?(<!-- end of results -->)", Pattern.DOTALL);
@@ -55,10 +56,11 @@ public final class MarkdownTables {
     private MarkdownTables() {}
 
     /**
- * Returns the page with its tables regenerated. A placeholder without results is left unchanged.
- * 
- * @param onMissing receives the name of each placeholder without results
- */
+     * Returns the page with its tables regenerated. A placeholder without results is left
+     * unchanged.
+     *
+     * @param onMissing receives the name of each placeholder without results
+     */
     public static String updatePage(
             String page, List<ResultFile> resultFiles, Consumer<String> onMissing) {
         return PLACEHOLDER
@@ -128,7 +130,7 @@ public final class MarkdownTables {
                 metrics.stream()
                         .filter(metric -> rows.stream().anyMatch(row -> row.hasMetric(metric)))
                         .toList();
-        List<String> header = new ArrayList<>(List.of("work", ""));
+        List<String> header = new ArrayList<>(List.of("operation", ""));
         for (Report.Metric metric : columns) {
             header.add(metric.label() + " " + servers.getFirst());
             header.addAll(servers.subList(1, servers.size()));
@@ -164,7 +166,7 @@ public final class MarkdownTables {
 
     /** Returns a table with one row per metric. */
     private static String narrowTable(List<ResultFile.Row> rows, List<String> servers) {
-        List<String> header = new ArrayList<>(List.of("work", "metric"));
+        List<String> header = new ArrayList<>(List.of("operation", "metric"));
         header.addAll(servers);
         if (servers.size() == 2) header.add("ratio");
         List<List<String>> lines = new ArrayList<>();
