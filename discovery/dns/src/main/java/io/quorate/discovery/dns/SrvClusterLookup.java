@@ -113,9 +113,7 @@ final class SrvClusterLookup {
                 matches.isEmpty()
                         ? "cannot find local etcd member \"%s\" in SRV records; none of %s resolves to %s"
                                 .formatted(env.name(), byUrl.keySet(), advertised)
-                                .formatted(env.name(), byUrl.keySet(), advertised)
                         : "the SRV records %s all resolve to %s; keep only one of them"
-                                .formatted(matches, advertised)
                                 .formatted(matches, advertised));
     }
 

@@ -212,7 +212,6 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
             throw DiscoverySession.joinFailure(
                     "bad discovery endpoint",
                     "%s returned HTTP status %d, but no response of etcd's v2 keys API; check --discovery"
-                            .formatted(directory, status)
                             .formatted(directory, status));
         }
     }

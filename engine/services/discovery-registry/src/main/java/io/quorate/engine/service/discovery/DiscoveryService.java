@@ -115,7 +115,6 @@ final class DiscoveryService {
             return Response.text(
                     429,
                     "rate limit exceeded: %s has created %d tokens within an hour; retry later\n"
-                            .formatted(request.address, limits.tokensPerHour())
                             .formatted(request.address, limits.tokensPerHour()));
         }
         byte[] bytes = new byte[TOKEN_BYTES];
