@@ -41,7 +41,9 @@ record Sbom(
                             + FILE
                             + "; run quorate-pack from a tarball built by `mvn package`");
         }
-        var json = (Map<String, Object>) JsonReader.parse(Files.readString(home.resolve(FILE)));
+        var json =
+                (Map<String, Object>)
+                        requireNonNull(JsonReader.parse(Files.readString(home.resolve(FILE))));
         var metadata = (Map<String, Map<String, Object>>) requireNonNull(json.get("metadata"));
         var components = (List<Map<String, Object>>) requireNonNull(json.get("components"));
         Map<String, List<String>> dependencies = new HashMap<>();

@@ -55,7 +55,7 @@ public final class ProxyCommand {
             onReady.run();
             proxy.terminated().join();
         } catch (ConfigException e) {
-            terminal.printlnErr(ByteStrings.encodeUtf8(e.getMessage()));
+            terminal.printlnErr(ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
             throw ExitException.silently(ExitException.ERROR);
         }
     }

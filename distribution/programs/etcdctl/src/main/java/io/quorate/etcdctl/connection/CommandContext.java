@@ -215,7 +215,8 @@ public final class CommandContext {
             return result.withEndpoints(endpoints);
         } catch (IllegalArgumentException badEndpoint) {
             throw new ExitException(
-                    ExitException.BAD_CONNECTION, ByteStrings.encodeUtf8(badEndpoint.getMessage()));
+                    ExitException.BAD_CONNECTION,
+                    ByteStrings.encodeUtf8(String.valueOf(badEndpoint.getMessage())));
         }
     }
 

@@ -44,7 +44,8 @@ public final class SrvDiscovery {
                             service.scheme() + "://" + service.host() + ":" + service.port())
                     .toList();
         } catch (DnsException e) {
-            throw new ExitException(ExitException.ERROR, ByteStrings.encodeUtf8(e.getMessage()));
+            throw new ExitException(
+                    ExitException.ERROR, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
         }
     }
 }

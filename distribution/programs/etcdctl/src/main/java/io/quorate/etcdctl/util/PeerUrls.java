@@ -20,7 +20,8 @@ public final class PeerUrls {
         try {
             for (String url : urls) MemberUrl.parse(ByteStrings.decodeUtf8(url));
         } catch (InvalidValueException e) {
-            throw new ExitException(ExitException.ERROR, ByteStrings.encodeUtf8(e.getMessage()));
+            throw new ExitException(
+                    ExitException.ERROR, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
         }
     }
 }

@@ -61,7 +61,8 @@ final class HttpExchange {
         try {
             url = HttpUrl.parse(endpoint);
         } catch (InvalidValueException e) {
-            throw new V2Exception(Stage.RECEIVED, ByteStrings.encodeUtf8(e.getMessage()));
+            throw new V2Exception(
+                    Stage.RECEIVED, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
         }
         TlsLayer layer = TlsLayer.of(tls::context, tls.serverName());
         try (var client = new HttpClient(layer, remaining(headerDeadline), 1)) {

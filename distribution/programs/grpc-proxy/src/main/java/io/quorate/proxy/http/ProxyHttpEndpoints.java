@@ -53,7 +53,10 @@ public final class ProxyHttpEndpoints {
             PlainResponses.send(request, response, body);
         } catch (IOException e) {
             PlainResponses.sendError(
-                    request, response, Status.INTERNAL_SERVER_ERROR_500, e.getMessage());
+                    request,
+                    response,
+                    Status.INTERNAL_SERVER_ERROR_500,
+                    String.valueOf(e.getMessage()));
         }
     }
 

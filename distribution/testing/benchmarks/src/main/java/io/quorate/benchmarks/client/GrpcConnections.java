@@ -98,7 +98,7 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
                 connection.readComplete();
             }
         } catch (IOException e) {
-            reason = e.getMessage();
+            reason = String.valueOf(e.getMessage());
         }
         connection.disconnected(reason);
     }

@@ -12,6 +12,8 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -136,7 +138,7 @@ public final class StateStoreBenchmark {
         results.addMicros(name, latencies);
     }
 
-    private void verifyValue(int i, byte[] actual) {
+    private void verifyValue(int i, byte @Nullable [] actual) {
         if (actual == null || ByteBuffer.wrap(actual).getLong() != i) {
             throw new AssertionError("record " + i + " has the wrong value");
         }
