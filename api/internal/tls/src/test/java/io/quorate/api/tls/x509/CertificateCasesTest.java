@@ -104,7 +104,7 @@ final class CertificateCasesTest {
                 new ProcessBuilder(
                         go.get().toString(),
                         "run",
-                        Path.of("src/test/go/judge.go").toAbsolutePath().toString(),
+                        Path.of("src/test/go/verify.go").toAbsolutePath().toString(),
                         directory.toString());
         run.environment().put("GOTOOLCHAIN", "local");
         Process process = run.redirectErrorStream(true).start();

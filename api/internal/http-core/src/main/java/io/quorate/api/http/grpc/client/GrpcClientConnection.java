@@ -1,5 +1,7 @@
 package io.quorate.api.http.grpc.client;
 
+import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -18,6 +20,7 @@ import io.quorate.api.http.http2.frame.HeaderBlockAssembler;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2FrameReader;
+import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 import org.jspecify.annotations.Nullable;
@@ -291,15 +294,8 @@ public final class GrpcClientConnection extends Channel {
             throw protocolError("DATA on stream 0");
         }
         consumeConnectionWindow(length);
-        int start = offset;
-        int end = offset + length;
-        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
-            start++;
-            end -= length == 0 ? 1 : payload[offset] & 255;
-            if (start > end) {
-                throw protocolError("padding longer than the frame");
-            }
-        }
+        int start = Http2FrameValidator.dataStart(flags, offset);
+        int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         GrpcClientCall<?, ?> call = streams.get(stream);
         if (call != null) {
             // Otherwise the call has been cancelled, which the server may not know yet.
@@ -327,18 +323,8 @@ public final class GrpcClientConnection extends Channel {
         if (stream == 0) {
             throw protocolError("HEADERS on stream 0");
         }
-        int start = offset;
-        int end = offset + length;
-        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
-            end -= length == 0 ? 1 : payload[start] & 255;
-            start++;
-        }
-        if ((flags & Http2Frames.FLAG_PRIORITY) != 0) {
-            start += 5;
-        }
-        if (start > end) {
-            throw protocolError("padding longer than the frame");
-        }
+        int start = Http2FrameValidator.fragmentStart(flags, offset);
+        int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
             onHeaderBlock(stream, endStream, payload, start, end - start);
@@ -389,13 +375,7 @@ public final class GrpcClientConnection extends Channel {
     private void onSettings(int flags, int stream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
-        if (stream != 0) {
-            throw protocolError("SETTINGS on a stream");
-        }
-        if (length % 6 != 0 || ack && length != 0) {
-            throw new Http2ConnectionException(
-                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed SETTINGS");
-        }
+        Http2FrameValidator.checkSettingsFrame(ack, stream, length);
         if (ack) {
             if (!settingsSeen) {
                 throw protocolError("the first frame is not SETTINGS");
@@ -412,17 +392,11 @@ public final class GrpcClientConnection extends Channel {
     private void applySetting(int id, int value) throws Http2ConnectionException {
         switch (id) {
             case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
-                if (value < 0) {
-                    throw new Http2ConnectionException(
-                            Http2ErrorCode.FLOW_CONTROL_ERROR,
-                            "SETTINGS_INITIAL_WINDOW_SIZE exceeds 2^31-1");
-                }
+                Http2FrameValidator.checkInitialWindowSize(value);
                 writer.setInitialWindowSize(value, this::openStreams);
             }
             case Http2Frames.SETTING_MAX_FRAME_SIZE -> {
-                if (value < Http2Frames.DEFAULT_MAX_FRAME_BYTES || value > 0xff_ffff) {
-                    throw protocolError("SETTINGS_MAX_FRAME_SIZE " + value);
-                }
+                Http2FrameValidator.checkMaxFrameSize(value);
                 writer.setMaxFrameSize(value);
             }
             case Http2Frames.SETTING_MAX_CONCURRENT_STREAMS ->
@@ -446,9 +420,7 @@ public final class GrpcClientConnection extends Channel {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
         }
         if ((flags & Http2Frames.FLAG_ACK) == 0) {
-            long opaqueData =
-                    (long) Http2Frames.getInt(payload, offset) << 32
-                            | Http2Frames.getInt(payload, offset + 4) & 0xffff_ffffL;
+            long opaqueData = Http2Frames.getLong(payload, offset);
             writer.queueControlFrame(Http2Frames.ping(true, opaqueData));
         }
     }
@@ -509,10 +481,6 @@ public final class GrpcClientConnection extends Channel {
         if (increment == 0 || !writer.streamWindowUpdate(call.outboundStream(), increment)) {
             call.abort(Status.INTERNAL.withDescription("invalid WINDOW_UPDATE from the server"));
         }
-    }
-
-    private static Http2ConnectionException protocolError(String message) {
-        return new Http2ConnectionException(Http2ErrorCode.PROTOCOL_ERROR, message);
     }
 
     // ---- Package-private support for calls

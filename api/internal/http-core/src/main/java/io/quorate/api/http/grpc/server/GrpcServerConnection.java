@@ -1,5 +1,8 @@
 package io.quorate.api.http.grpc.server;
 
+import static io.quorate.api.http.http2.frame.Http2FrameValidator.PRIORITY_BYTES;
+import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -24,6 +27,7 @@ import io.quorate.api.http.http2.frame.HeaderBlockAssembler;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2FrameReader;
+import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 import org.jspecify.annotations.Nullable;
@@ -66,7 +70,6 @@ public final class GrpcServerConnection {
     private static final int STREAMS_PER_CONTROL_FRAME = 256;
 
     private static final int HEADER_TABLE_BYTES = 4096;
-    private static final int PRIORITY_BYTES = 5;
     private static final long KEEPALIVE_PING = 0x716b_6565_7061_6c76L;
     private static final long DRAIN_PING = 0x7164_7261_696e_696eL;
 
@@ -276,15 +279,8 @@ public final class GrpcServerConnection {
             throws Http2ConnectionException {
         requireNonIdleStream(stream, "DATA");
         consumeConnectionWindow(length);
-        int start = offset;
-        int end = offset + length;
-        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
-            start++;
-            end -= length == 0 ? 1 : payload[offset] & 255;
-            if (start > end) {
-                throw protocolError("padding longer than the frame");
-            }
-        }
+        int start = Http2FrameValidator.dataStart(flags, offset);
+        int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         boolean maySend = recentStreams.state(stream) == RecentStreams.State.MAY_SEND;
         if (endStream) recentStreams.ended(stream);
@@ -342,20 +338,11 @@ public final class GrpcServerConnection {
         if (stream == 0 || stream % 2 == 0) {
             throw protocolError("HEADERS on stream " + stream);
         }
-        int start = offset;
-        int end = offset + length;
-        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
-            end -= length == 0 ? 1 : payload[start] & 255;
-            start++;
+        int start = Http2FrameValidator.fragmentStart(flags, offset);
+        int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
+        if ((flags & Http2Frames.FLAG_PRIORITY) != 0) {
+            checkDependency(stream, payload, start - PRIORITY_BYTES);
         }
-        boolean prioritized = (flags & Http2Frames.FLAG_PRIORITY) != 0;
-        if (prioritized) {
-            start += PRIORITY_BYTES;
-        }
-        if (start > end) {
-            throw protocolError("padding longer than the frame");
-        }
-        if (prioritized) checkDependency(stream, payload, start - PRIORITY_BYTES);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
             onHeaderBlock(stream, endStream, payload, start, end - start);
@@ -641,13 +628,7 @@ public final class GrpcServerConnection {
     private void onSettings(int flags, int stream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
-        if (stream != 0) {
-            throw protocolError("SETTINGS on a stream");
-        }
-        if (length % 6 != 0 || ack && length != 0) {
-            throw new Http2ConnectionException(
-                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed SETTINGS");
-        }
+        Http2FrameValidator.checkSettingsFrame(ack, stream, length);
         controlFrameGuard.recordEvent();
         if (!settingsSeen && ack) {
             throw protocolError("the first frame is not SETTINGS");
@@ -662,18 +643,12 @@ public final class GrpcServerConnection {
     private void applySetting(int id, int value) throws Http2ConnectionException {
         switch (id) {
             case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
-                if (value < 0) {
-                    throw new Http2ConnectionException(
-                            Http2ErrorCode.FLOW_CONTROL_ERROR,
-                            "SETTINGS_INITIAL_WINDOW_SIZE exceeds 2^31-1");
-                }
+                Http2FrameValidator.checkInitialWindowSize(value);
                 controlFrameGuard.recordEvents(1 + calls.size() / STREAMS_PER_CONTROL_FRAME);
                 writer.setInitialWindowSize(value, this::streams);
             }
             case Http2Frames.SETTING_MAX_FRAME_SIZE -> {
-                if (value < Http2Frames.DEFAULT_MAX_FRAME_BYTES || value > 0xff_ffff) {
-                    throw protocolError("SETTINGS_MAX_FRAME_SIZE " + value);
-                }
+                Http2FrameValidator.checkMaxFrameSize(value);
                 writer.setMaxFrameSize(value);
             }
             case Http2Frames.SETTING_ENABLE_PUSH -> {
@@ -700,9 +675,7 @@ public final class GrpcServerConnection {
         if (length != 8) {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
         }
-        long opaqueData =
-                (long) Http2Frames.getInt(payload, offset) << 32
-                        | Http2Frames.getInt(payload, offset + 4) & 0xffff_ffffL;
+        long opaqueData = Http2Frames.getLong(payload, offset);
         controlFrameGuard.recordEvent();
         if ((flags & Http2Frames.FLAG_ACK) != 0) {
             if (opaqueData == DRAIN_PING) {
@@ -782,10 +755,6 @@ public final class GrpcServerConnection {
      */
     private static String truncate(String text) {
         return text.length() <= 256 ? text : text.substring(0, 256) + "...";
-    }
-
-    private static Http2ConnectionException protocolError(String message) {
-        return new Http2ConnectionException(Http2ErrorCode.PROTOCOL_ERROR, message);
     }
 
     // ---- Package-private support for calls

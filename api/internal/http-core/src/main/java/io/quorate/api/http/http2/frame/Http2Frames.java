@@ -77,6 +77,11 @@ public final class Http2Frames {
                 | source[offset + 3] & 255;
     }
 
+    /** Reads a big-endian 64-bit integer. */
+    public static long getLong(byte[] source, int offset) {
+        return (long) getInt(source, offset) << 32 | getInt(source, offset + 4) & 0xffff_ffffL;
+    }
+
     static int getLength(byte[] source, int offset) {
         return (source[offset] & 255) << 16
                 | (source[offset + 1] & 255) << 8

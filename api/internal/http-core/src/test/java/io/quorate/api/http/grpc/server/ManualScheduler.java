@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A clock and scheduler that advance only when the test says so. Tasks run on the test thread. */
+/** A clock and scheduler that advance only under test control. Tasks run on the test thread. */
 public final class ManualScheduler extends ScheduledThreadPoolExecutor {
     private record Task(long dueNanos, Runnable work, ScheduledFuture<?> future) {}
 

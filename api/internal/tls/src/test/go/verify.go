@@ -1,6 +1,6 @@
 // Verifies the certificates of CertificateCasesTest with Go's TLS stack, as etcd's tools do.
 //
-//	go run judge.go DIR
+//	go run verify.go DIR
 //
 // DIR/cases.txt has one line per case: its directory, and the host that the client connects to, or "-" if a server
 // verifies a client certificate. Each case directory contains cert.pem, key.pem and ca.pem. The output has one line per
