@@ -158,7 +158,8 @@ public final class SimulatedLog implements RaftLog {
     }
 
     @Override
-    public synchronized CompletableFuture<Void> append(List<LogEntry> batch, HardState hardState) {
+    public synchronized CompletableFuture<Void> append(
+            List<LogEntry> batch, HardState newHardState) {
         if (closed) {
             throw new StorageException.ClosedException("the simulated log");
         }
@@ -168,7 +169,7 @@ public final class SimulatedLog implements RaftLog {
             throw new IllegalArgumentException(
                     "the append leaves a gap or overwrites a committed entry");
         }
-        perform(new Append(List.copyOf(batch), hardState));
+        perform(new Append(List.copyOf(batch), newHardState));
         CompletableFuture<Void> durable = new CompletableFuture<>();
         waiting.add(new PendingSync(ops.size(), lastIndex(), durable));
         disk.execute(this::sync);
