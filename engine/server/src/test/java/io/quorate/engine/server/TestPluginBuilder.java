@@ -62,8 +62,8 @@ public final class TestPluginBuilder {
     public static TestPluginBuilder discovery() {
         return new TestPluginBuilder(DISCOVERY, "DiscoveryProvider")
                 .with(
-                        "public Founders find(DiscoveryEnv env)",
-                        "return new Founders(new java.util.TreeMap<>(java.util.Map.of(env.name(),"
+                        "public InitialCluster discover(DiscoveryEnv env)",
+                        "return new InitialCluster(new java.util.TreeMap<>(java.util.Map.of(env.name(),"
                                 + " env.peerUrls())), env.token());");
     }
 
@@ -73,11 +73,11 @@ public final class TestPluginBuilder {
                 .with(
                         "public AuditListener open(io.quorate.spi.plugin.Settings settings)",
                         """
-                        java.nio.file.Path file = java.nio.file.Path.of(settings.text("file", ""));
+                        java.nio.file.Path file = java.nio.file.Path.of(settings.getString("file", ""));
                         return new AuditListener() {
-                            public void record(java.util.List<AuditRecord> calls, long leftOut) throws Exception {
-                                for (AuditRecord call : calls) {
-                                    java.nio.file.Files.writeString(file, call.toJson() + "\\n",
+                            public void record(java.util.List<AuditRecord> records, long dropped) throws Exception {
+                                for (AuditRecord record : records) {
+                                    java.nio.file.Files.writeString(file, record.toJson() + "\\n",
                                         java.nio.file.StandardOpenOption.CREATE, java.nio.file.StandardOpenOption.APPEND);
                                 }
                             }

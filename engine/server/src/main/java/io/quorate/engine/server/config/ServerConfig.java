@@ -434,6 +434,9 @@ public record ServerConfig(
         /** The discovery plugin for a static member list. */
         public static final String STATIC = "static";
 
+        /** etcd's default for {@code --initial-cluster}. */
+        public static final String DEFAULT_CLUSTER = "default=http://localhost:2380";
+
         private static final String INITIAL_CLUSTER_SETTING = "initial-cluster";
 
         public Bootstrap {

@@ -61,7 +61,7 @@ public final class SnapshotRestore {
     public static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
     /** The default initial cluster, which has a single member. */
-    public static final String DEFAULT_CLUSTER = "default=" + DEFAULT_PEER_URL;
+    public static final String DEFAULT_CLUSTER = ServerConfig.Bootstrap.DEFAULT_CLUSTER;
 
     /** The term of the initial membership, as if each member had been added by a log entry. */
     private static final long FIRST_TERM = 1;

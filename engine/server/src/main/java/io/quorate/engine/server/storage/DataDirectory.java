@@ -5,7 +5,6 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.offline.SnapshotRestore;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -166,7 +165,7 @@ public final class DataDirectory {
     /** Returns the {@code snapshot restore} flags that reproduce the configured membership. */
     private static String restoreFlags(ServerConfig config) {
         String members = config.bootstrap().initialCluster();
-        if (members.isEmpty() || members.equals(SnapshotRestore.DEFAULT_CLUSTER)) return "";
+        if (members.isEmpty() || members.equals(ServerConfig.Bootstrap.DEFAULT_CLUSTER)) return "";
         String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
         return " --name "
                 + config.name()

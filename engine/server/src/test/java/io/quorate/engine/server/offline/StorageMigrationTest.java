@@ -136,7 +136,7 @@ class StorageMigrationTest {
                 public Object invoke(Object on, java.lang.reflect.Method method, Object[] given) {
                     Class<?> type = method.getReturnType();
                     if (type == boolean.class) return false;
-                    if (type == Applied.class) return new Applied(301, 2);
+                    if (type == LogPosition.class) return new LogPosition(301, 2);
                     return type.isInterface() ? as(type) : null;
                 }
                 Object as(Class<?> type) {

@@ -1,9 +1,10 @@
-package io.quorate.engine.server.config;
+package io.quorate.engine.server.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.MemberUrl;
@@ -134,8 +135,7 @@ class TokenDiscoveryTest extends DiscoveryContract {
         Map<String, String> settings = new HashMap<>(announce("3"));
         settings.put("token", "nobody-knows");
         assertEquals(
-                "failed to join discovery cluster (discovery: size key not found); say how many"
-                        + " members the cluster shall have: etcdctl put"
+                "failed to join discovery cluster (discovery: size key not found); set the cluster size: etcdctl put"
                         + " /_etcd/registry/nobody-knows/_config/size 3",
                 discoveryError(env("a", "http://10.0.0.1:2380", settings)));
     }

@@ -1,10 +1,11 @@
-package io.quorate.engine.server.config;
+package io.quorate.engine.server.plugin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.config.MaintenanceConfig;

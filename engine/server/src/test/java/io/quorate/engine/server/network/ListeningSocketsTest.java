@@ -1,8 +1,9 @@
-package io.quorate.engine.server.config;
+package io.quorate.engine.server.network;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;

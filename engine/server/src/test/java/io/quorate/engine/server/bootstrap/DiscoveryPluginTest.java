@@ -1,9 +1,10 @@
-package io.quorate.engine.server.config;
+package io.quorate.engine.server.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.config.MaintenanceConfig;
@@ -32,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 /** Tests bootstrapping with a third-party discovery plugin. */
 @Timeout(120)
 class DiscoveryPluginTest {
-    private static final String FIND = "public Founders find(DiscoveryEnv env)";
+    private static final String FIND = "public InitialCluster discover(DiscoveryEnv env)";
     private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @TempDir Path directory;
@@ -47,8 +48,8 @@ class DiscoveryPluginTest {
         TestPluginBuilder.discovery()
                 .with(
                         FIND,
-                        "return new Founders(new java.util.TreeMap<>(java.util.Map.of(\"0\","
-                                + " env.peerUrls())), env.settings().text(\"region\", \"\"), \"0\");")
+                        "return new InitialCluster(new java.util.TreeMap<>(java.util.Map.of(\"0\","
+                                + " env.peerUrls())), env.settings().getString(\"region\", \"\"), \"0\");")
                 .install(directory.resolve("plugins"), "acme");
         long id = MemberIds.member(List.of(PEER_URL), "eu");
         try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {

@@ -1,9 +1,10 @@
-package io.quorate.engine.server.config;
+package io.quorate.engine.server.network;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;

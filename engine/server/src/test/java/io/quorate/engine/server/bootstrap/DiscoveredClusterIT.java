@@ -1,9 +1,10 @@
-package io.quorate.engine.server.config;
+package io.quorate.engine.server.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.dns.testing.FakeNameServer;
