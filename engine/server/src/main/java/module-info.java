@@ -1,4 +1,7 @@
+import org.jspecify.annotations.NullMarked;
+
 /** The composition root, which turns a configuration into a running member. */
+@NullMarked
 module io.quorate.engine.server {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.service;
@@ -19,6 +22,10 @@ module io.quorate.engine.server {
     requires io.quorate.api.metrics;
     requires io.quorate.engine.service.http;
     requires transitive io.quorate.spi.discovery;
+    requires dagger;
+    requires jakarta.inject;
+    // For the @Generated annotation on the classes that Dagger generates.
+    requires static java.compiler;
     // For SelfSigned.
     requires org.bouncycastle.pkix;
 

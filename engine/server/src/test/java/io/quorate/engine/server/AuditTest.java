@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.RotatingFile;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Audit;
 import io.quorate.engine.server.config.ServerConfig.Auth;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import com.google.protobuf.ByteString;
 
 import io.grpc.MethodDescriptor;
@@ -33,6 +32,7 @@ import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.auth.TokenConfig;
 import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Auth;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Cluster;
 import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.state.model.Alarm;

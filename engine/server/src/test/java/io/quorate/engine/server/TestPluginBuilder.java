@@ -63,8 +63,9 @@ public final class TestPluginBuilder {
         return new TestPluginBuilder(DISCOVERY, "DiscoveryProvider")
                 .with(
                         "public InitialCluster discover(DiscoveryEnv env)",
-                        "return new InitialCluster(new java.util.TreeMap<>(java.util.Map.of(env.name(),"
-                                + " env.peerUrls())), env.token());");
+                        "return new InitialCluster(new"
+                                + " java.util.TreeMap<>(java.util.Map.of(env.name(), env.peerUrls())),"
+                                + " env.token());");
     }
 
     /** Returns an audit plugin that appends its records to a file. */

@@ -13,6 +13,9 @@ import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 import io.quorate.engine.service.extension.ServerInfo;
 
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
@@ -21,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** The HTTP extensions that are installed and enabled. Immutable. */
+@Singleton
 public final class HttpExtensions {
     private final ServerConfig config;
     private final PluginRegistry plugins;
@@ -32,7 +36,8 @@ public final class HttpExtensions {
      * @throws ConfigException if an explicitly enabled extension is missing, or if one is installed
      *     twice
      */
-    public HttpExtensions(ServerConfig config, PluginRegistry plugins) {
+    @Inject
+    HttpExtensions(ServerConfig config, PluginRegistry plugins) {
         this.config = config;
         this.plugins = plugins;
         this.enabled =

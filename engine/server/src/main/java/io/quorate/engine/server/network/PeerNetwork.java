@@ -9,7 +9,10 @@ import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.server.compat.EtcdSnapshotFormat;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Peer;
@@ -18,6 +21,9 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
+
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
 
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -29,6 +35,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSocketFactory;
 
 /** Connects the node to the configured transport plugin, which owns the peer listeners. */
+@Singleton
 public final class PeerNetwork implements TransportFactory {
     private final TransportProvider provider;
     private final Map<String, String> settings;
@@ -46,22 +53,19 @@ public final class PeerNetwork implements TransportFactory {
     /**
      * Creates the network without opening the transport.
      *
-     * @param reusePort whether to set {@code SO_REUSEPORT}
-     * @param httpFallback serves HTTP requests that arrive on the peer listeners
-     * @param incomingSnapshot the temporary file for a snapshot received from an etcd member
+     * @throws ConfigException if the transport is not installed or cannot serve the peer URLs
      */
-    public PeerNetwork(
-            TransportProvider provider,
-            Map<String, String> settings,
-            List<MemberUrl> listen,
-            boolean reusePort,
+    @Inject
+    PeerNetwork(
+            ServerConfig config,
+            PluginRegistry plugins,
+            DataDirectory directory,
             ServerTls serverTls,
             MetricRegistry metrics,
-            HttpFallback httpFallback,
-            Path incomingSnapshot) {
-        this.provider = provider;
-        this.settings = settings;
-        this.listen = listen;
+            PeerHttpServer httpFallback) {
+        this.provider = plugins.transport(config.cluster().transport());
+        this.settings = config.cluster().settings();
+        this.listen = config.addresses().listenPeer();
         this.tcpUrls = listen.stream().filter(url -> !url.isUnixSocket()).toList();
         this.unixUrls = listen.stream().filter(MemberUrl::isUnixSocket).toList();
         if (!unixUrls.isEmpty() && !provider.supportsUnixSockets()) {
@@ -69,11 +73,11 @@ public final class PeerNetwork implements TransportFactory {
                     "cannot listen on %s: transport \"%s\" does not support Unix domain sockets; use http or https peer URLs, or --transport=tcp"
                             .formatted(unixUrls.getFirst(), provider.name()));
         }
-        this.reusePort = reusePort;
+        this.reusePort = config.hostOptions().reusePort();
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;
-        this.incomingSnapshot = incomingSnapshot;
+        this.incomingSnapshot = directory.incomingSnapshot();
     }
 
     @Override

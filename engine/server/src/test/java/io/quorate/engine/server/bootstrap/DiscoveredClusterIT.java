@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.dns.testing.FakeNameServer;
@@ -12,6 +11,7 @@ import io.quorate.api.dns.testing.FakeNameServer.Service;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;
 import io.quorate.engine.server.config.ServerConfig.Cluster;
 

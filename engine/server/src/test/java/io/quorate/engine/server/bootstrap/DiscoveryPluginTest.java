@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;
 import io.quorate.engine.server.config.ServerConfig.Cluster;
@@ -49,7 +49,8 @@ class DiscoveryPluginTest {
                 .with(
                         FIND,
                         "return new InitialCluster(new java.util.TreeMap<>(java.util.Map.of(\"0\","
-                                + " env.peerUrls())), env.settings().getString(\"region\", \"\"), \"0\");")
+                                + " env.peerUrls())), env.settings().getString(\"region\", \"\"),"
+                                + " \"0\");")
                 .install(directory.resolve("plugins"), "acme");
         long id = MemberIds.member(List.of(PEER_URL), "eu");
         try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {

@@ -3,7 +3,6 @@ package io.quorate.engine.server.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
@@ -15,6 +14,7 @@ import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Auth;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;
 import io.quorate.engine.server.config.ServerConfig.Limits;
@@ -135,8 +135,8 @@ class TokenDiscoveryTest extends DiscoveryContract {
         Map<String, String> settings = new HashMap<>(announce("3"));
         settings.put("token", "nobody-knows");
         assertEquals(
-                "failed to join discovery cluster (discovery: size key not found); set the cluster size: etcdctl put"
-                        + " /_etcd/registry/nobody-knows/_config/size 3",
+                "failed to join discovery cluster (discovery: size key not found); set the cluster"
+                        + " size: etcdctl put /_etcd/registry/nobody-knows/_config/size 3",
                 discoveryError(env("a", "http://10.0.0.1:2380", settings)));
     }
 

@@ -3,10 +3,10 @@ package io.quorate.engine.server.network;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;
 import io.quorate.engine.server.config.ServerConfig.Limits;

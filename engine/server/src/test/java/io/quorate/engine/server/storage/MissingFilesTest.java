@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.LiveMember;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Timeout;

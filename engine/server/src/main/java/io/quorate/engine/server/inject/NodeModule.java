@@ -1,0 +1,127 @@
+package io.quorate.engine.server.inject;
+
+import dagger.Module;
+import dagger.Provides;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.metrics.StorageMetrics;
+import io.quorate.engine.server.bootstrap.ClusterJoiner;
+import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.bootstrap.MembershipDiscovery;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.lifecycle.ServerLifecycle;
+import io.quorate.engine.server.network.PeerNetwork;
+import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.Stores;
+
+import jakarta.inject.Singleton;
+
+import java.util.List;
+import java.util.Optional;
+
+/** Provides the storage and the Raft node. */
+@Module
+final class NodeModule {
+    private NodeModule() {}
+
+    /** The membership with which the node starts, and the running cluster that it joins, if any. */
+    record Bootstrap(InitialMembership membership, Optional<ExistingCluster> clusterToJoin) {}
+
+    @Provides
+    @Singleton
+    static Stores stores(
+            ServerConfig config,
+            DataDirectory directory,
+            PluginRegistry plugins,
+            MetricRegistry metrics,
+            ServerLifecycle lifecycle) {
+        return Stores.open(
+                config.storage(),
+                directory,
+                plugins,
+                new StorageMetrics(metrics)::observe,
+                lifecycle::storageFailed);
+    }
+
+    /**
+     * Repeats discovery if an earlier first start was interrupted after writing only the member's
+     * identity to the log. That is not known until the stores are open.
+     */
+    @Provides
+    @Singleton
+    static Bootstrap bootstrap(
+            ServerConfig config,
+            DataDirectory directory,
+            Stores stores,
+            PluginRegistry plugins,
+            ServerTls tls,
+            InitialMembership membership,
+            Optional<ExistingCluster> clusterToJoin) {
+        if (directory.isNew() || !stores.isUninitialized()) {
+            return new Bootstrap(membership, clusterToJoin);
+        }
+        InitialMembership discovered = MembershipDiscovery.find(config, plugins, true);
+        var stored = Optional.ofNullable(stores.log().identity());
+        return new Bootstrap(
+                discovered, ClusterJoiner.findRunningCluster(config, discovered, tls, stored));
+    }
+
+    @Provides
+    static NodeConfig nodeConfig(ServerConfig config, Bootstrap bootstrap) {
+        InitialMembership cluster = bootstrap.membership();
+        ServerConfig.Raft raft = config.raft();
+        List<String> advertised = MemberUrl.toStrings(config.addresses().advertisePeer());
+        return new NodeConfig(
+                config.name(),
+                MemberUrl.toStrings(config.addresses().advertiseClient()),
+                // Peers know an initial member by its discovered URLs, which may be spelled
+                // differently.
+                config.bootstrap().existing() ? advertised : cluster.localPeerUrls(),
+                cluster.urls(),
+                cluster.token(),
+                raft.snapshotCount(),
+                NodeConfig.DEFAULT_CHECKPOINT_BYTES,
+                raft.catchUpEntries(),
+                NodeConfig.DEFAULT_MAX_LOG_BYTES,
+                raft.heartbeat(),
+                raft.electionTicks(),
+                config.limits().maxRequestBytes(),
+                raft.preVote(),
+                raft.leaseCheckpoint(),
+                config.maintenance(),
+                config.auth().tokens());
+    }
+
+    @Provides
+    static ClusterSettings clusterSettings(
+            ServerConfig config, PeerNetwork network, Bootstrap bootstrap) {
+        ServerConfig.Cluster cluster = config.cluster();
+        return new ClusterSettings(
+                Optional.of(network),
+                cluster.strictReconfigCheck(),
+                cluster.maxLearners(),
+                bootstrap.clusterToJoin(),
+                cluster.forceNewCluster(),
+                cluster.electionTickAdvance());
+    }
+
+    @Provides
+    @Singleton
+    static Node node(
+            NodeConfig config,
+            ClusterSettings cluster,
+            Stores stores,
+            MetricRegistry metrics,
+            ServerLifecycle lifecycle) {
+        Node node = Node.start(config, cluster, stores.log(), stores.state(), metrics, lifecycle);
+        lifecycle.nodeStarted(node);
+        return node;
+    }
+}

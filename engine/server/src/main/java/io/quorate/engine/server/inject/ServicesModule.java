@@ -1,0 +1,53 @@
+package io.quorate.engine.server.inject;
+
+import dagger.Module;
+import dagger.Provides;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.network.RequestPoliciesFactory;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.policy.RequestPolicies;
+
+import jakarta.inject.Singleton;
+
+/** Provides the metrics, the request policies and the plain HTTP endpoints. */
+@Module
+final class ServicesModule {
+    private ServicesModule() {}
+
+    /** Creates the registry, with a gauge for each feature gate. */
+    @Provides
+    @Singleton
+    static MetricRegistry metrics(ServerConfig config) {
+        MetricRegistry metrics = new MetricRegistry();
+        for (ServerConfig.Feature feature : config.features()) {
+            metrics.gauge(
+                            "etcd_server_feature_enabled",
+                            "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
+                            "name",
+                            feature.name(),
+                            "stage",
+                            feature.stage())
+                    .set(feature.enabled() ? 1 : 0);
+        }
+        return metrics;
+    }
+
+    @Provides
+    @Singleton
+    static RequestPolicies policies(
+            ServerConfig config, PluginRegistry plugins, MetricRegistry metrics) {
+        return RequestPoliciesFactory.open(config, plugins, metrics);
+    }
+
+    @Provides
+    @Singleton
+    static HttpRoutes routes(ServerConfig config, Node node, MetricRegistry metrics) {
+        ServerConfig.Http http = config.http();
+        return new HttpRoutes(
+                node, metrics, http.corsOrigins(), http.hostWhitelist(), http.commandLine());
+    }
+}

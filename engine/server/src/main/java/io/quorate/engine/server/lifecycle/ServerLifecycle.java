@@ -1,0 +1,81 @@
+package io.quorate.engine.server.lifecycle;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.NodeListener;
+import io.quorate.spi.storage.StorageException;
+
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The lifecycle events of one member. Components report and observe them here, so that none needs a
+ * reference to the server that owns it. Thread-safe.
+ */
+@Singleton
+public final class ServerLifecycle implements NodeListener {
+    private final CompletableFuture<Node> started = new CompletableFuture<>();
+    private final CompletableFuture<Void> ready = new CompletableFuture<>();
+    private final CompletableFuture<Void> removed = new CompletableFuture<>();
+    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+    private final AtomicBoolean closing = new AtomicBoolean();
+
+    @Inject
+    ServerLifecycle() {}
+
+    /** Records that the node is running. */
+    public void nodeStarted(Node node) {
+        started.complete(node);
+    }
+
+    /** Fails the node. Storage opens first, so an early failure is deferred until the node runs. */
+    public void storageFailed(StorageException failure) {
+        started.thenAccept(node -> node.fail(failure));
+    }
+
+    /**
+     * Returns the future that completes when clients are served, or fails if they never will be.
+     */
+    public CompletableFuture<Void> ready() {
+        return ready;
+    }
+
+    /** Returns the future that completes after shutdown, or fails when the node does. */
+    public CompletableFuture<Void> terminated() {
+        return terminated;
+    }
+
+    /** Runs an action once the member is removed from the cluster, or now if it already was. */
+    public void whenRemoved(Runnable action) {
+        removed.thenRun(action);
+    }
+
+    /** Marks the start of shutdown. Returns false if it has already started. */
+    public boolean beginClose() {
+        return closing.compareAndSet(false, true);
+    }
+
+    /** Returns whether shutdown has started. */
+    public boolean isClosing() {
+        return closing.get();
+    }
+
+    /** Marks the end of shutdown. */
+    public void closed() {
+        ready.cancel(false);
+        terminated.complete(null);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        ready.completeExceptionally(cause);
+        terminated.completeExceptionally(cause);
+    }
+
+    @Override
+    public void removed() {
+        removed.complete(null);
+    }
+}

@@ -1,0 +1,177 @@
+package io.quorate.engine.server.network;
+
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.gateway.GrpcGateway;
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.server.filter.CorsFilter;
+import io.quorate.api.http.server.filter.FilteredHttpHandler;
+import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.http.server.filter.OriginPolicy;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.tls.x509.CommonName;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.service.discovery.DiscoveryHttpService;
+import io.quorate.engine.service.extension.ExtensionHost;
+import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.v3.V3Services;
+import io.quorate.engine.service.v3.config.ServiceSettings;
+
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The APIs that the client listeners serve: the gRPC services, the JSON gateway, the HTTP
+ * extensions, the discovery registry and the plain HTTP endpoints. Thread-safe.
+ */
+@Singleton
+final class ClientServices {
+    /** etcd's allowance for gRPC overhead on top of the maximum request size. */
+    private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+    private final ServerConfig config;
+    private final Node node;
+    private final HttpRoutes routes;
+    private final MetricRegistry metrics;
+    private final RequestPolicies policies;
+    private final List<ServerServiceDefinition> services;
+    private final OriginPolicy origins;
+    private final HttpHandler httpHandler;
+    private final Optional<DiscoveryHttpService> registry;
+
+    @Inject
+    ClientServices(
+            ServerConfig config,
+            Node node,
+            HttpRoutes routes,
+            HttpExtensions extensions,
+            MetricRegistry metrics,
+            RequestPolicies policies) {
+        this.config = config;
+        this.node = node;
+        this.routes = routes;
+        this.metrics = metrics;
+        this.policies = policies;
+        this.services = V3Services.create(node, serviceSettings(), policies, metrics);
+        this.origins = new OriginPolicy(config.http().corsOrigins(), extensions.hostNames());
+        HttpHandler json = config.http().gateway() ? gateway() : HttpHandler.NONE;
+        HttpHandler guarded =
+                new FilteredHttpHandler(
+                        json,
+                        new HostAllowlistFilter(config.http().hostWhitelist()),
+                        new CorsFilter(config.http().corsOrigins(), extensions.hostNames()));
+        this.httpHandler = guarded.orElse(extensions.open(host(extensions)));
+        this.registry = config.http().registry().map(this::registry);
+    }
+
+    /** Returns the gRPC services, behind the origin check. */
+    List<ServerServiceDefinition> grpc() {
+        return services.stream()
+                .map(service -> ServerInterceptors.intercept(service, origins))
+                .toList();
+    }
+
+    /** Returns the handler for the JSON gateway and the HTTP extensions. */
+    HttpHandler httpHandler() {
+        return httpHandler;
+    }
+
+    /** Adds the routes of a client listener. */
+    void addClientRoutes(HttpRouting.Builder routing) {
+        // The registry comes first, because at the root path it serves its own /health.
+        registry.ifPresent(routing::register);
+        routes.addClientRoutes(routing);
+    }
+
+    /** Adds the routes of a metrics listener. */
+    void addMetricsRoutes(HttpRouting.Builder routing) {
+        routes.addMetricsRoutes(routing);
+    }
+
+    /** Ends all watch streams. */
+    void closeWatches() {
+        node.state().watches().close();
+    }
+
+    /** Delivers the queued audit records and closes the audit listeners. */
+    void closeAuditTrail() {
+        policies.audit().ifPresent(AuditTrail::close);
+    }
+
+    /** Returns the maximum size of a gRPC message. */
+    static int maxMessageBytes(ServerConfig.Limits limits) {
+        return (int)
+                Math.min(Integer.MAX_VALUE, (long) limits.maxRequestBytes() + GRPC_OVERHEAD_BYTES);
+    }
+
+    private ServiceSettings serviceSettings() {
+        ServerConfig.Limits limits = config.limits();
+        return new ServiceSettings(
+                limits.maxRequestBytes(),
+                limits.maxTxnOps(),
+                config.maintenance().effectiveQuotaBytes(),
+                limits.slowRequestThreshold(),
+                limits.watchProgressInterval(),
+                limits.extensiveMetrics(),
+                config.auth().bcryptCost(),
+                certificateUser());
+    }
+
+    /**
+     * Returns the mapping from client certificates to users, which is empty without {@code
+     * --client-cert-auth}.
+     */
+    private Function<X509Certificate, Optional<String>> certificateUser() {
+        return config.security().client().clientCertAuth()
+                ? CommonName::of
+                : certificate -> Optional.empty();
+    }
+
+    private DiscoveryHttpService registry(ServerConfig.DiscoveryRegistry registry) {
+        return new DiscoveryHttpService(
+                new KvTokenStore(node), registry.limits(), registry.path(), registry.url());
+    }
+
+    private HttpHandler gateway() {
+        return new GrpcGateway(
+                services, maxMessageBytes(config.limits()), this::hasUnusedCertificateUser);
+    }
+
+    private ExtensionHost host(HttpExtensions extensions) {
+        return new ExtensionHost(
+                node,
+                metrics,
+                policies,
+                () -> new GrpcGateway(services, maxMessageBytes(config.limits()), request -> false),
+                config.auth().bcryptCost(),
+                certificateUser(),
+                extensions::serverInfo);
+    }
+
+    /**
+     * Returns whether a gateway client presents a certificate that would identify a user over gRPC.
+     * The gateway authenticates only by token, so such a client would not get the identity that it
+     * expects.
+     */
+    private boolean hasUnusedCertificateUser(HttpRequest request) {
+        if (!config.security().client().clientCertAuth() || !node.state().auth().enabled()) {
+            return false;
+        }
+        List<Certificate> chain = request.attributes().get(ConnectionAttributes.CERTIFICATES);
+        return chain != null
+                && chain.getFirst() instanceof X509Certificate leaf
+                && CommonName.of(leaf).isPresent();
+    }
+}
