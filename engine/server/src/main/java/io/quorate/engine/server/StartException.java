@@ -2,6 +2,8 @@ package io.quorate.engine.server;
 
 import io.quorate.api.http.server.ConfigException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.function.Supplier;
 
 /**
@@ -10,7 +12,7 @@ import java.util.function.Supplier;
 public final class StartException extends ConfigException {
     private static final long serialVersionUID = 1;
 
-    StartException(String message, Throwable cause) {
+    StartException(@Nullable String message, Throwable cause) {
         super(message, cause);
     }
 

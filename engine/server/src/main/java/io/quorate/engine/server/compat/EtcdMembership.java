@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -66,7 +67,9 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
     }
 
     private static Member member(String id, Map<String, String> files) {
-        Member raft = MemberJson.read(utf8(files.get(MEMBERS + id + RAFT_ATTRIBUTES)));
+        // The caller derived the ID from this path, so it exists.
+        String raftAttributes = Objects.requireNonNull(files.get(MEMBERS + id + RAFT_ATTRIBUTES));
+        Member raft = MemberJson.read(utf8(raftAttributes));
         Member attributes =
                 MemberJson.read(utf8(files.getOrDefault(MEMBERS + id + ATTRIBUTES, "{}")));
         return new Member(

@@ -19,6 +19,8 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -203,7 +205,7 @@ public final class KeyMigration {
         return puts;
     }
 
-    private static KeyValue current(StateMachine state, byte[] key) {
+    private static @Nullable KeyValue current(StateMachine state, byte[] key) {
         List<KeyValue> existing = state.range(RangeQuery.single(key)).kvs();
         return existing.isEmpty() ? null : existing.getFirst();
     }

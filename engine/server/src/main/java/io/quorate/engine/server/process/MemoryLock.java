@@ -2,6 +2,8 @@ package io.quorate.engine.server.process;
 
 import io.quorate.api.http.server.ConfigException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -67,7 +69,7 @@ public final class MemoryLock {
                 .orElseThrow(() -> lockError("/proc/self does not report " + name, null));
     }
 
-    private static ConfigException lockError(String reason, Throwable cause) {
+    private static ConfigException lockError(String reason, @Nullable Throwable cause) {
         return new ConfigException(
                 "cannot lock memory (--memory-mlock): "
                         + reason

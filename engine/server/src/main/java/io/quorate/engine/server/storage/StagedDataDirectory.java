@@ -7,6 +7,8 @@ import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +42,7 @@ public final class StagedDataDirectory implements AutoCloseable {
     private final boolean separateLog;
     private final boolean dataDirExisted;
     private final String token;
-    private AutoCloseable lock;
+    private @Nullable AutoCloseable lock;
     private boolean started; // this command or an earlier one has started writing
     private boolean committed;
 
