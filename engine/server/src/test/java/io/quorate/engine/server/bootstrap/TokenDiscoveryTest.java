@@ -124,7 +124,7 @@ class TokenDiscoveryTest extends DiscoveryContract {
         String message = discoveryError(env("b", "http://10.0.0.2:2380", settings));
         assertTrue(
                 message.startsWith(
-                        "failed to join discovery cluster (discovery: cluster is full); make"),
+                        "failed to join discovery cluster (discovery: cluster is full); create"),
                 message);
         assertEquals(1, client.kv().prefix(members(settings)).size());
     }

@@ -109,8 +109,8 @@ class FaultyPluginTest {
     void unknownSettingErrorListsValidSettings() {
         var settings = Map.of("file", Map.of("state.cache-byte", "1MiB"));
         assertEquals(
-                "state store file has no setting \"cache-byte\" (did you mean \"cache-bytes\"?); it"
-                        + " has: block-bytes, cache-bytes, memtable-bytes, tables-max",
+                "state store file has no setting \"cache-byte\" (did you mean \"cache-bytes\"?);"
+                        + " valid settings: block-bytes, cache-bytes, memtable-bytes, tables-max",
                 startError(storage("memory", "file", settings)));
     }
 
