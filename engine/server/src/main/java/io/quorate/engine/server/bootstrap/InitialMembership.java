@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -98,7 +99,7 @@ public final class InitialMembership {
 
     /** Returns this member's peer URLs as the other members know them. */
     public List<String> localPeerUrls() {
-        return MemberUrl.toStrings(members.get(self));
+        return MemberUrl.toStrings(Objects.requireNonNull(members.get(self)));
     }
 
     /** Returns the peer URLs of all other members, sorted. */

@@ -7,8 +7,6 @@ import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +40,10 @@ public final class StagedDataDirectory implements AutoCloseable {
     private final boolean separateLog;
     private final boolean dataDirExisted;
     private final String token;
-    private @Nullable AutoCloseable lock;
+
+    @SuppressWarnings("NullAway.Init") // set by claim() before the instance can be closed
+    private AutoCloseable lock;
+
     private boolean started; // this command or an earlier one has started writing
     private boolean committed;
 

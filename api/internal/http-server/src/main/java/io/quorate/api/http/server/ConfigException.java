@@ -1,5 +1,7 @@
 package io.quorate.api.http.server;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Thrown if the server configuration is invalid. The message is intended for the operator: it names
  * the flag or value, and matches etcd's message where etcd has one.
@@ -11,7 +13,7 @@ public class ConfigException extends RuntimeException {
         super(message);
     }
 
-    public ConfigException(String message, Throwable cause) {
+    public ConfigException(@Nullable String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.service.discovery;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +35,7 @@ public interface TokenStore {
     final class UnavailableException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        public UnavailableException(String message, Throwable cause) {
+        public UnavailableException(@Nullable String message, Throwable cause) {
             super(message, cause);
         }
     }
