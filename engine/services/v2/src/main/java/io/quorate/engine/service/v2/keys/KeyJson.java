@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2.keys;
 
+import java.util.Objects;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.engine.service.v2.protocol.GoTime;
 import io.quorate.engine.service.v2.protocol.KeyException;
@@ -88,11 +89,12 @@ final class KeyJson {
     }
 
     private void removed(V2StoreEvent change) {
+        V2Node previous = Objects.requireNonNull(change.previous());
         json.beginObject().name("key").value(key(change.path()));
-        if (change.previous() instanceof V2Node.Directory) {
+        if (previous instanceof V2Node.Directory) {
             json.name("dir").value(true);
         }
-        indexes(change.index(), change.previous().createdIndex());
+        indexes(change.index(), previous.createdIndex());
         json.endObject();
     }
 
