@@ -377,7 +377,7 @@ final class SnapshotIT {
             Replica isolated = cluster.followers().getFirst();
             Semaphore notifications = new Semaphore(0);
             try (WatchStream stream =
-                    isolated.node.state().watches().streamCount(notifications::release)) {
+                    isolated.node.state().watches().open(notifications::release)) {
                 stream.create(1, WatchQuery.range(bytes("key"), bytes("kez"), 1));
                 stream.create(2, WatchQuery.range(bytes("key"), bytes("kez"), 0));
                 await(leader.put("key-first", "value"));
@@ -405,7 +405,7 @@ final class SnapshotIT {
             assertEquals("value", isolated.get("key"));
             Semaphore notifications = new Semaphore(0);
             try (WatchStream stream =
-                    isolated.node.state().watches().streamCount(notifications::release)) {
+                    isolated.node.state().watches().open(notifications::release)) {
                 stream.create(1, WatchQuery.key(bytes("key"), 0));
                 isolateUntilLogCompacted(cluster, leader, isolated);
                 long compacted = leader.revision();

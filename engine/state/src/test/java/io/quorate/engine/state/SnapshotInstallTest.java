@@ -80,7 +80,7 @@ class SnapshotInstallTest {
                 StateMachine follower =
                         StateMachine.open(followerStore, NO_CACHE, task -> threads.execute(task))) {
             Semaphore available = new Semaphore(0);
-            try (WatchStream stream = follower.watches().streamCount(available::release)) {
+            try (WatchStream stream = follower.watches().open(available::release)) {
                 List<Future<?>> tasks = new ArrayList<>();
                 for (int i = 0; i < 2; i++) {
                     Random random = new Random(SEED + i);

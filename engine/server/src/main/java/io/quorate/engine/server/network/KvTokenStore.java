@@ -119,7 +119,7 @@ final class KvTokenStore implements TokenStore {
         byte[] prefix = key(token, MEMBERS);
         Semaphore signals = new Semaphore(0);
         long deadline = System.nanoTime() + timeout.toNanos();
-        try (WatchStream stream = node.state().watches().streamCount(signals::release)) {
+        try (WatchStream stream = node.state().watches().open(signals::release)) {
             stream.create(0, WatchQuery.range(prefix, prefixEnd(prefix), revision));
             do {
                 for (WatchMessage message = stream.next();

@@ -130,7 +130,7 @@ public final class WatchHub implements AutoCloseable {
      *     after {@link WatchStream#next} has returned null. It runs on any thread that changes the
      *     state or the stream, so it must only schedule or signal the consumer
      */
-    public WatchStream streamCount(Runnable onAvailable) {
+    public WatchStream open(Runnable onAvailable) {
         WatchStream stream = new WatchStream(this, onAvailable);
         boolean accepted;
         lock.lock();

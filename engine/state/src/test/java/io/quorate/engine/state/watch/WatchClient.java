@@ -17,7 +17,7 @@ final class WatchClient implements AutoCloseable {
     private int wakeups;
 
     WatchClient(StateMachine state) {
-        stream = state.watches().streamCount(() -> wakeups++);
+        stream = state.watches().open(() -> wakeups++);
     }
 
     long watch(String key, long start) {

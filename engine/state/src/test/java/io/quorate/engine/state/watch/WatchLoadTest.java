@@ -328,7 +328,7 @@ class WatchLoadTest {
                             received));
             ended = false;
             closed = false;
-            try (WatchStream stream = machine.watches().streamCount(available::release)) {
+            try (WatchStream stream = machine.watches().open(available::release)) {
                 // A second watch on the same stream, whose events are ignored but must not
                 // interfere.
                 stream.create(0, WatchQuery.key(from, 0));

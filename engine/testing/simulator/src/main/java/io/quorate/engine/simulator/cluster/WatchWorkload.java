@@ -28,7 +28,7 @@ final class WatchWorkload {
     /** Opens a watch that resumes where the machine's previous watch ended. */
     void open(NodeIncarnation incarnation) {
         Watcher watcher = new Watcher(this, incarnation);
-        watcher.stream = incarnation.node().state().watches().streamCount(watcher::wake);
+        watcher.stream = incarnation.node().state().watches().open(watcher::wake);
         watcher.create(incarnation.machine().watchedRevision + 1);
         watcher.wake();
     }

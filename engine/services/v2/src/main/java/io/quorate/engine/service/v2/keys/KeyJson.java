@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v2.keys;
 
-import java.util.Objects;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.engine.service.v2.protocol.GoTime;
 import io.quorate.engine.service.v2.protocol.KeyException;
@@ -12,6 +11,7 @@ import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreEvent;
 
 import java.time.Instant;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /** Encodes {@code /v2/keys} responses as etcd does, one line of JSON each. */

@@ -245,7 +245,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
          * Waits for the first events of a watch. Returns null if its start revision is compacted.
          */
         private WatchMessage.@Nullable Events firstEvents(WatchQuery query) {
-            try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
+            try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
                 stream.create(0, query);
                 WatchMessage message = next(stream);
                 return message instanceof WatchMessage.Events events ? events : null;
@@ -254,7 +254,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
         /** Streams a leader's proclaimed values until its key is deleted. */
         private void follow(byte[] key, long from) {
-            try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
+            try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
                 stream.create(0, WatchQuery.key(key, from));
                 while (next(stream) instanceof WatchMessage.Events events) {
                     for (WatchEvent event : events.events()) {

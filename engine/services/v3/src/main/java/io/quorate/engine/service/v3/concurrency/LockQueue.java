@@ -158,7 +158,7 @@ public final class LockQueue {
     }
 
     private void awaitDelete(List<byte[]> keys, long from, CancellableWait wakeup) {
-        try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
+        try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
             for (byte[] key : keys) {
                 stream.create(0, new WatchQuery(key, NONE, from, true, false, false, false, false));
             }

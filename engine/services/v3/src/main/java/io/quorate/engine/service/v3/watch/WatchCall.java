@@ -71,7 +71,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         this.service = service;
         this.call = call;
         this.sender = new CoalescingTask(service.executor(), this::send);
-        this.stream = watches.streamCount(sender::schedule);
+        this.stream = watches.open(sender::schedule);
         call.request(1);
     }
 
