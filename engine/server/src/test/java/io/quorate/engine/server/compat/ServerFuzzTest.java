@@ -90,8 +90,10 @@ class ServerFuzzTest {
     }
 
     static List<byte[]> transformerOutputSeeds() {
-        byte[] row = KeyRecords.encode(new KeyValue("k".getBytes(UTF_8), 2, 3, 1, new byte[4], 7));
-        var record = ByteBuffer.allocate(Long.BYTES + row.length).order(ByteOrder.LITTLE_ENDIAN);
-        return List.of(record.putLong(row.length).put(row).array());
+        byte[] encoded =
+                KeyRecords.encode(new KeyValue("k".getBytes(UTF_8), 2, 3, 1, new byte[4], 7));
+        var record =
+                ByteBuffer.allocate(Long.BYTES + encoded.length).order(ByteOrder.LITTLE_ENDIAN);
+        return List.of(record.putLong(encoded.length).put(encoded).array());
     }
 }

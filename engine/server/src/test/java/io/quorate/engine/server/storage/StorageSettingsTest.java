@@ -75,7 +75,7 @@ class StorageSettingsTest {
     private Map<String, String> settings(StorageProvider provider, Part part, String prefix)
             throws IOException {
         Settings settings = new Settings(provider.name(), Map.of());
-        StorageEnv env = new Env(Files.createTempDirectory(directory, "half"), settings);
+        StorageEnv env = new Env(Files.createTempDirectory(directory, "part"), settings);
         switch (part) {
             case LOG -> provider.openLog(env).close();
             case STATE -> provider.openState(env).close();
