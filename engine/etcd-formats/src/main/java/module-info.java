@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** Writes, validates, reads and restores snapshot files in the bbolt format. */
+/** Readers and writers for etcd's file formats: bbolt snapshots, the WAL and v2 snapshots. */
 @NullMarked
 module io.quorate.engine.formats {
     requires static transitive org.jspecify;

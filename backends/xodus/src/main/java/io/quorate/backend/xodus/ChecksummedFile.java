@@ -28,8 +28,9 @@ final class ChecksummedFile {
     private final long fileBytes;
     private final int pageBytes;
 
+    // Null until the first flush creates the file.
     private volatile FileIo.@Nullable Channel
-            channel; // null until the first flush creates the file
+            channel;
 
     /** Updated before {@link #length}. Null for a full file that has not been read yet. */
     private volatile int @Nullable [] pageCrcs;

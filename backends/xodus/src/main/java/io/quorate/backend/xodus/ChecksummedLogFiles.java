@@ -58,8 +58,9 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private @Nullable ChecksummedFile current; // null when no file is open for appending
     private long currentAddress;
 
+    // Guarded by checkpointLock; read under the commit lock.
     private @Nullable Thread
-            checkpointThread; // guarded by checkpointLock; read under the commit lock
+            checkpointThread;
     private @Nullable LogCapture capture;
     private final Object checkpointLock = new Object();
     private final List<ChecksummedFile> garbage = new ArrayList<>(); // guarded by itself

@@ -52,8 +52,9 @@ final class XodusStateStore implements StateStore {
     // Guarded by lock, which is never held during I/O.
     private final Object lock = new Object();
     private DatabaseRef current;
+    // Reusable snapshots of the latest commit.
     private final Deque<ReadSnapshot> idleSnapshots =
-            new ArrayDeque<>(); // reusable snapshots of the latest commit
+            new ArrayDeque<>();
     private long commits;
     private long lastGeneration;
     private @Nullable XodusSnapshotInstaller installer;

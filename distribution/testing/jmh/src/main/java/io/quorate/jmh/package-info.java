@@ -1,5 +1,2 @@
-/**
- * JMH microbenchmarks that use only public APIs. Benchmarks of package-private code are in the
- * package that they measure.
- */
+/** JMH microbenchmarks of the hot paths. They run on the class path. */
 package io.quorate.jmh;

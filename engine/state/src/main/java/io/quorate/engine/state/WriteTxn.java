@@ -201,8 +201,9 @@ final class WriteTxn {
         return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records)));
     }
 
+    // TxnPlan.checkPut has verified that the key exists if a flag needs it.
     @SuppressWarnings(
-            "NullAway") // TxnPlan.checkPut has verified that the key exists if a flag needs it
+            "NullAway")
     private Result.Put put(Command.Put put, RecordReader records) {
         KeyValue old = null;
         if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {

@@ -60,14 +60,16 @@ public final class FileRaftLog implements RaftLog {
     // Confined to the writer thread, and to the opening thread before the writer starts.
     private final WalWatermark watermark;
     private @Nullable WalSegment current; // null until the first batch of a new log
+    // Null in a format 1 directory that has no head marker yet.
     private @Nullable WalHeadMarker
-            head; // null in a format 1 directory that has no head marker yet
+            head;
+    // A segment may exist on disk that records the current segment's end offset.
     private boolean
-            mustRoll; // a segment may exist on disk that records the current segment's end offset
+            mustRoll;
     private long offset;
     private long groupNumber;
-    private long resumeGroup; // if positive, a RESUME record must first invalidate a failed or torn
-    // group
+    // If positive, a RESUME record must first invalidate a failed or torn group.
+    private long resumeGroup;
     private WalState logState; // as of the last synced group
     private @Nullable WalGroup spareGroup = new WalGroup();
 
@@ -75,11 +77,13 @@ public final class FileRaftLog implements RaftLog {
     private final Object lock = new Object();
     private final ArrayDeque<WalSegment> segments = new ArrayDeque<>(); // oldest first
     private WalGroup staging = new WalGroup(); // the group that the writer takes next
+    // Batches that did not fit the staging group.
     private final ArrayDeque<WalBatch> backlog =
-            new ArrayDeque<>(); // batches that did not fit the staging group
+            new ArrayDeque<>();
     private long backlogBytes;
+    // Segment space left after all staged and backlogged batches.
     private volatile long
-            segmentFreeBytes; // segment space left after all staged and backlogged batches
+            segmentFreeBytes;
     private int pendingTruncations; // staged or backlogged batches that lower the durable index
     private CompletableFuture<Void> lastFuture = CompletableFuture.completedFuture(null);
     private LogIndex index;

@@ -42,9 +42,10 @@ public final class IndexEntrySorter {
         long[] words = new long[count];
         for (int i = 0; i < count; i++) {
             long word = KeyPrefixes.prefixOf(entries[from + i].key, prefix);
+            // Flip the sign bit for unsigned order.
             words[i] =
                     (word & ~indexMask | i)
-                            ^ Long.MIN_VALUE; // flip the sign bit for unsigned order
+                            ^ Long.MIN_VALUE;
         }
         Arrays.parallelSort(words);
         IndexEntry[] unsorted = Arrays.copyOfRange(entries, from, to);

@@ -34,7 +34,7 @@ class StoredRecordFormatTest {
 
     private static void assertLease(String hex, Lease lease) {
         byte[] key = LeaseCodec.key(lease.id());
-        assertFormat(hex, lease, LeaseCodec::encode, row -> LeaseCodec.decode(key, row));
+        assertFormat(hex, lease, LeaseCodec::encode, record -> LeaseCodec.decode(key, record));
     }
 
     private static void assertCorrupt(String hex, Function<byte[], ?> decode) {
@@ -99,7 +99,7 @@ class StoredRecordFormatTest {
         }
         for (String hex : List.of("1801", "08")) assertCorrupt(hex, AlarmCodec::decode);
         for (String hex : List.of("08012001", "080110", "0802", "")) {
-            assertCorrupt(hex, row -> LeaseCodec.decode(LeaseCodec.key(1), row));
+            assertCorrupt(hex, record -> LeaseCodec.decode(LeaseCodec.key(1), record));
         }
     }
 }

@@ -355,9 +355,9 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             disk.setCapacity(disk.totalBytes() + 200_000);
             try {
                 if (commitAndSync(store, pending, position)) return;
+                // The batch is already visible, and the next sync covers it.
                 pending =
-                        new WriteBatch(); // the batch is already visible, and the next sync covers
-                // it
+                        new WriteBatch();
             } catch (StorageException.NoSpaceException e) {
                 // The commit had no effect.
             }
