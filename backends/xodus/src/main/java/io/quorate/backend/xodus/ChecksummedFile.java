@@ -29,8 +29,7 @@ final class ChecksummedFile {
     private final int pageBytes;
 
     // Null until the first flush creates the file.
-    private volatile FileIo.@Nullable Channel
-            channel;
+    private volatile FileIo.@Nullable Channel channel;
 
     /** Updated before {@link #length}. Null for a full file that has not been read yet. */
     private volatile int @Nullable [] pageCrcs;

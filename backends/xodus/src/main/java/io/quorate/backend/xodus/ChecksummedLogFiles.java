@@ -59,8 +59,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private long currentAddress;
 
     // Guarded by checkpointLock; read under the commit lock.
-    private @Nullable Thread
-            checkpointThread;
+    private @Nullable Thread checkpointThread;
     private @Nullable LogCapture capture;
     private final Object checkpointLock = new Object();
     private final List<ChecksummedFile> garbage = new ArrayList<>(); // guarded by itself

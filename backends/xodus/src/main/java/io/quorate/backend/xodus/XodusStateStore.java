@@ -53,8 +53,7 @@ final class XodusStateStore implements StateStore {
     private final Object lock = new Object();
     private DatabaseRef current;
     // Reusable snapshots of the latest commit.
-    private final Deque<ReadSnapshot> idleSnapshots =
-            new ArrayDeque<>();
+    private final Deque<ReadSnapshot> idleSnapshots = new ArrayDeque<>();
     private long commits;
     private long lastGeneration;
     private @Nullable XodusSnapshotInstaller installer;

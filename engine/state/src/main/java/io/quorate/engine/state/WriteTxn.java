@@ -202,8 +202,7 @@ final class WriteTxn {
     }
 
     // TxnPlan.checkPut has verified that the key exists if a flag needs it.
-    @SuppressWarnings(
-            "NullAway")
+    @SuppressWarnings("NullAway")
     private Result.Put put(Command.Put put, RecordReader records) {
         KeyValue old = null;
         if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {

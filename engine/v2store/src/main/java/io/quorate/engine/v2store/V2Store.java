@@ -188,23 +188,22 @@ public final class V2Store {
      *
      * @param sink receives the records to persist
      */
-    public V2Result apply(V2Command command, V2RecordSink loader) {
+    public V2Result apply(V2Command command, V2RecordSink sink) {
         return switch (command) {
-            case V2Command.Set set ->
-                    recordStatistics(V2Statistics.Operation.SET, set(set, loader));
+            case V2Command.Set set -> recordStatistics(V2Statistics.Operation.SET, set(set, sink));
             case V2Command.Create create ->
-                    recordStatistics(V2Statistics.Operation.CREATE, create(create, loader));
+                    recordStatistics(V2Statistics.Operation.CREATE, create(create, sink));
             case V2Command.Update update ->
-                    recordStatistics(V2Statistics.Operation.UPDATE, update(update, loader));
+                    recordStatistics(V2Statistics.Operation.UPDATE, update(update, sink));
             case V2Command.CompareAndSwap swap ->
                     recordStatistics(
-                            V2Statistics.Operation.COMPARE_AND_SWAP, compareAndSwap(swap, loader));
+                            V2Statistics.Operation.COMPARE_AND_SWAP, compareAndSwap(swap, sink));
             case V2Command.Delete delete ->
-                    recordStatistics(V2Statistics.Operation.DELETE, delete(delete, loader));
+                    recordStatistics(V2Statistics.Operation.DELETE, delete(delete, sink));
             case V2Command.CompareAndDelete delete ->
                     recordStatistics(
-                            V2Statistics.Operation.COMPARE_AND_DELETE, delete(delete, loader));
-            case V2Command.Expire(long time) -> expire(time, loader);
+                            V2Statistics.Operation.COMPARE_AND_DELETE, delete(delete, sink));
+            case V2Command.Expire(long time) -> expire(time, sink);
         };
     }
 
@@ -214,28 +213,28 @@ public final class V2Store {
     }
 
     /** Consumes an index for a change to the cluster; see {@link Action#CLUSTER}. */
-    public void recordClusterChange(V2RecordSink loader) {
+    public void recordClusterChange(V2RecordSink sink) {
         publish(
                 new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1),
                 null,
-                loader);
+                sink);
     }
 
     /**
      * Writes all nodes to a sink and consumes one index. A store loaded from these records
      * continues after this one, with a history that starts at that index.
      */
-    public void exportWithNewIndex(V2RecordSink loader) {
-        exportNodes(loader);
-        recordClusterChange(loader);
+    public void exportWithNewIndex(V2RecordSink sink) {
+        exportNodes(sink);
+        recordClusterChange(sink);
     }
 
     /**
      * Writes all nodes and the current index to a sink. A store loaded from these records has no
      * history.
      */
-    public void export(V2RecordSink loader) {
-        exportNodes(loader);
+    public void export(V2RecordSink sink) {
+        exportNodes(sink);
         if (index() == 0) return;
         var indexMarker =
                 new V2StoreEvent(
@@ -246,7 +245,7 @@ public final class V2Store {
                         true,
                         0,
                         index());
-        loader.put(
+        sink.put(
                 V2RecordSink.Table.EVENTS,
                 V2RecordCodec.key(index()),
                 V2RecordCodec.encode(indexMarker, nodes.hash()));
@@ -256,27 +255,27 @@ public final class V2Store {
      * Resets the index to 0 and clears the history if the store has no nodes. Otherwise does
      * nothing.
      */
-    public void resetIfEmpty(V2RecordSink loader) {
+    public void resetIfEmpty(V2RecordSink sink) {
         if (index() == 0 || nodes.hash() != new NodeTree().hash()) return;
         for (long slot = Math.min(index(), V2WatchHub.HISTORY_SIZE); slot > 0; slot--) {
-            loader.delete(V2RecordSink.Table.EVENTS, V2RecordCodec.key(slot));
+            sink.delete(V2RecordSink.Table.EVENTS, V2RecordCodec.key(slot));
         }
         replace(new V2StoreLoader());
     }
 
-    private void exportNodes(V2RecordSink loader) {
+    private void exportNodes(V2RecordSink sink) {
         NodeTree.walk(
                 V2Path.ROOT,
                 nodes.root(),
                 (path, node) -> {
                     if (!READ_ONLY.contains(path)) {
                         byte[] record = V2RecordCodec.encode(path, node);
-                        loader.put(V2RecordSink.Table.NODES, V2RecordCodec.key(path), record);
+                        sink.put(V2RecordSink.Table.NODES, V2RecordCodec.key(path), record);
                     }
                 });
     }
 
-    private V2Result set(V2Command.Set set, V2RecordSink loader) {
+    private V2Result set(V2Command.Set set, V2RecordSink sink) {
         String path = V2Path.clean(set.path());
         V2Node previous = null;
         switch (find(path)) {
@@ -295,10 +294,10 @@ public final class V2Store {
         }
         String value = set.refresh() ? value(previous) : set.value();
         V2Node created = newNode(set.directory(), value, set.expires());
-        return put(Action.SET, path, created, previous, set.refresh(), set.time(), loader);
+        return put(Action.SET, path, created, previous, set.refresh(), set.time(), sink);
     }
 
-    private V2Result create(V2Command.Create create, V2RecordSink loader) {
+    private V2Result create(V2Command.Create create, V2RecordSink sink) {
         String path = V2Path.clean(create.path());
         if (create.inOrder()) {
             path = V2Path.child(path, "%020d".formatted(index() + 1));
@@ -312,7 +311,7 @@ public final class V2Store {
                     rejection;
             case Rejection missing -> {
                 V2Node created = newNode(create.directory(), create.value(), create.expires());
-                yield put(Action.CREATE, path, created, null, false, create.time(), loader);
+                yield put(Action.CREATE, path, created, null, false, create.time(), sink);
             }
         };
     }
@@ -325,7 +324,7 @@ public final class V2Store {
                 : new V2Node.File(value, expiry, index, index);
     }
 
-    private V2Result update(V2Command.Update update, V2RecordSink loader) {
+    private V2Result update(V2Command.Update update, V2RecordSink sink) {
         String path = V2Path.clean(update.path());
         if (READ_ONLY.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
@@ -337,7 +336,7 @@ public final class V2Store {
             return reject(V2StoreError.NOT_A_FILE, path);
         }
         V2Node updated = updatedNode(node, update.value(), update.refresh(), update.expires());
-        return put(Action.UPDATE, path, updated, node, update.refresh(), update.time(), loader);
+        return put(Action.UPDATE, path, updated, node, update.refresh(), update.time(), sink);
     }
 
     private V2Node updatedNode(V2Node node, String value, boolean refresh, long expires) {
@@ -358,7 +357,7 @@ public final class V2Store {
         };
     }
 
-    private V2Result compareAndSwap(V2Command.CompareAndSwap swap, V2RecordSink loader) {
+    private V2Result compareAndSwap(V2Command.CompareAndSwap swap, V2RecordSink sink) {
         String path = V2Path.clean(swap.path());
         if (READ_ONLY.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
@@ -372,7 +371,7 @@ public final class V2Store {
                             node,
                             swap.refresh(),
                             swap.time(),
-                            loader);
+                            sink);
             case Rejection rejection -> rejection;
         };
     }
@@ -402,7 +401,7 @@ public final class V2Store {
         return causes.isEmpty() ? found : reject(V2StoreError.COMPARE_FAILED, causes);
     }
 
-    private V2Result delete(V2Command.Delete delete, V2RecordSink loader) {
+    private V2Result delete(V2Command.Delete delete, V2RecordSink sink) {
         String path = V2Path.clean(delete.path());
         if (READ_ONLY.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
@@ -418,25 +417,25 @@ public final class V2Store {
                 return reject(V2StoreError.DIRECTORY_NOT_EMPTY, path);
             }
         }
-        return remove(Action.DELETE, path, node, delete.time(), loader);
+        return remove(Action.DELETE, path, node, delete.time(), sink);
     }
 
-    private V2Result delete(V2Command.CompareAndDelete delete, V2RecordSink loader) {
+    private V2Result delete(V2Command.CompareAndDelete delete, V2RecordSink sink) {
         String path = V2Path.clean(delete.path());
         return switch (compare(path, delete.precondition())) {
             case Found(var found, var node, var index) ->
-                    remove(Action.COMPARE_AND_DELETE, path, node, delete.time(), loader);
+                    remove(Action.COMPARE_AND_DELETE, path, node, delete.time(), sink);
             case Rejection rejection -> rejection;
         };
     }
 
-    private V2Result expire(long time, V2RecordSink loader) {
+    private V2Result expire(long time, V2RecordSink sink) {
         int expired = 0;
         for (Optional<String> path = nodes.firstExpired(time);
                 path.isPresent();
                 path = nodes.firstExpired(time)) {
             if (find(path.get()) instanceof Found(var found, var node, var index)) {
-                remove(Action.EXPIRE, found, node, time, loader);
+                remove(Action.EXPIRE, found, node, time, sink);
             }
             expired++;
         }
@@ -459,37 +458,36 @@ public final class V2Store {
             @Nullable V2Node previous,
             boolean silent,
             long time,
-            V2RecordSink loader) {
+            V2RecordSink sink) {
         long index = index() + 1;
-        nodes.put(path, node, index, loader);
+        nodes.put(path, node, index, sink);
         V2Node before = previous == null ? null : previous.withoutChildren();
         return publish(
                 new V2StoreEvent(action, path, node.withoutChildren(), before, silent, time, index),
                 null,
-                loader);
+                sink);
     }
 
     private V2StoreEvent remove(
-            Action action, String path, V2Node node, long time, V2RecordSink loader) {
-        nodes.remove(path, node, loader);
-        V2StoreEvent change =
+            Action action, String path, V2Node node, long time, V2RecordSink sink) {
+        nodes.remove(path, node, sink);
+        V2StoreEvent event =
                 new V2StoreEvent(
                         action, path, null, node.withoutChildren(), false, time, index() + 1);
-        return publish(change, node, loader);
+        return publish(event, node, sink);
     }
 
-    private V2StoreEvent publish(
-            V2StoreEvent change, @Nullable V2Node removed, V2RecordSink loader) {
-        loader.put(
+    private V2StoreEvent publish(V2StoreEvent event, @Nullable V2Node removed, V2RecordSink sink) {
+        sink.put(
                 V2RecordSink.Table.EVENTS,
-                V2RecordCodec.key(change.index()),
-                V2RecordCodec.encode(change, nodes.hash()));
+                V2RecordCodec.key(event.index()),
+                V2RecordCodec.encode(event, nodes.hash()));
         synchronized (events) {
-            snapshot = new Snapshot(nodes.root(), change.index());
+            snapshot = new Snapshot(nodes.root(), event.index());
             nextExpiry = nodes.nextExpiry();
-            events.add(change, nodes.hash(), removed);
+            events.add(event, nodes.hash(), removed);
         }
-        return change;
+        return event;
     }
 
     /** Ends all watches. */

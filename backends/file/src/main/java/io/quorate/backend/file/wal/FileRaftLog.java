@@ -61,11 +61,9 @@ public final class FileRaftLog implements RaftLog {
     private final WalWatermark watermark;
     private @Nullable WalSegment current; // null until the first batch of a new log
     // Null in a format 1 directory that has no head marker yet.
-    private @Nullable WalHeadMarker
-            head;
+    private @Nullable WalHeadMarker head;
     // A segment may exist on disk that records the current segment's end offset.
-    private boolean
-            mustRoll;
+    private boolean mustRoll;
     private long offset;
     private long groupNumber;
     // If positive, a RESUME record must first invalidate a failed or torn group.
@@ -78,12 +76,10 @@ public final class FileRaftLog implements RaftLog {
     private final ArrayDeque<WalSegment> segments = new ArrayDeque<>(); // oldest first
     private WalGroup staging = new WalGroup(); // the group that the writer takes next
     // Batches that did not fit the staging group.
-    private final ArrayDeque<WalBatch> backlog =
-            new ArrayDeque<>();
+    private final ArrayDeque<WalBatch> backlog = new ArrayDeque<>();
     private long backlogBytes;
     // Segment space left after all staged and backlogged batches.
-    private volatile long
-            segmentFreeBytes;
+    private volatile long segmentFreeBytes;
     private int pendingTruncations; // staged or backlogged batches that lower the durable index
     private CompletableFuture<Void> lastFuture = CompletableFuture.completedFuture(null);
     private LogIndex index;

@@ -43,9 +43,7 @@ public final class IndexEntrySorter {
         for (int i = 0; i < count; i++) {
             long word = KeyPrefixes.prefixOf(entries[from + i].key, prefix);
             // Flip the sign bit for unsigned order.
-            words[i] =
-                    (word & ~indexMask | i)
-                            ^ Long.MIN_VALUE;
+            words[i] = (word & ~indexMask | i) ^ Long.MIN_VALUE;
         }
         Arrays.parallelSort(words);
         IndexEntry[] unsorted = Arrays.copyOfRange(entries, from, to);

@@ -356,8 +356,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             try {
                 if (commitAndSync(store, pending, position)) return;
                 // The batch is already visible, and the next sync covers it.
-                pending =
-                        new WriteBatch();
+                pending = new WriteBatch();
             } catch (StorageException.NoSpaceException e) {
                 // The commit had no effect.
             }
