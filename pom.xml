@@ -106,6 +106,7 @@
     <mima.version>2.4.36</mima.version>
     <slf4j.version>2.0.18</slf4j.version>
     <junit.version>6.1.3</junit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <jetcd.version>0.8.7</jetcd.version>
@@ -671,6 +672,11 @@
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-fixtures</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.tngtech.archunit</groupId>
+        <artifactId>archunit</artifactId>
+        <version>${archunit.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>

@@ -56,7 +56,7 @@ final class ClockIT {
 
     /** Short-lived command-line tools, which are exempt. */
     private static final List<String> TOOLS =
-            List.of("distribution-cli", "distribution-etcdctl", "distribution-etcdutl");
+            List.of("distribution-cli-core", "distribution-etcdctl", "distribution-etcdutl");
 
     @Test
     @Tag("T31")

@@ -67,11 +67,12 @@ class ModulesIT {
             }
         }
         assertEquals(
-                resource("/arrows.txt"),
+                resource("/module-dependencies.txt"),
                 String.join("\n", dependencies) + "\n",
                 "a module dependency was added or removed; if that is intended, explain it in the"
-                        + " commit and update distribution/testing/e2e/src/test/resources/arrows.txt"
-                        + " and docs/internals/architecture.md");
+                        + " commit and update"
+                        + " distribution/testing/e2e/src/test/resources/module-dependencies.txt and"
+                        + " docs/internals/architecture.md");
     }
 
     @Test

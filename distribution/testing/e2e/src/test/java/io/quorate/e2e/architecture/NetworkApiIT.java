@@ -26,13 +26,11 @@ final class NetworkApiIT {
         Set<String> allowed =
                 Set.of(
                         // Jersey's API; the host is a constant.
-                        "api/internal/jersey/Application",
-                        // Locations of jars.
-                        "engine/server/Origin",
+                        "api/jersey/JerseyApplication",
                         // Downloads of plugins.
-                        "plugins/Source",
+                        "plugins/PluginSource",
                         // Loopback addresses.
-                        "launcher/WarmupCalls");
+                        "etcd/aot/WarmupWorkload");
         Set<String> users = users("java/net/UR[IL]\\.(<init>|create|of|getHost|getAuthority)");
         users.removeAll(allowed);
         assertEquals(Set.of(), users, "use MemberUrl, GoUrl or HttpUrl");
@@ -46,7 +44,7 @@ final class NetworkApiIT {
     @Test
     void hostsAreResolvedInOnePlace() throws IOException {
         assertEquals(
-                Set.of("api/internal/dns/Resolver", "api/internal/common/HostLookup"),
+                Set.of("api/dns/DnsResolver", "api/common/HostLookup"),
                 users("java/net/InetAddress\\.get(All)?ByName"),
                 "use HostLookup");
     }

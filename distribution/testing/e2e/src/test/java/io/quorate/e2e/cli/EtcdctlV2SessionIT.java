@@ -3,10 +3,10 @@ package io.quorate.e2e.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.e2e.InProcessEtcdctl;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.EtcdctlRunner;
 import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.InProcessEtcdctl;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.SessionScript;
 

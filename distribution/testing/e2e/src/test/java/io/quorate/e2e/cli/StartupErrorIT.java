@@ -234,7 +234,7 @@ public final class StartupErrorIT {
         assertStartFails(
                 Binaries.quorate(),
                 1,
-                "was written by etcd; this server has a format of its own",
+                "was written by etcd; this server uses a different storage format",
                 Map.of(),
                 List.of("--data-dir=" + etcd.dataDir()));
         assertEquals(before, checksums(etcd.dataDir()));
@@ -286,7 +286,7 @@ public final class StartupErrorIT {
         Files.createDirectories(plugins.resolve("twin"));
         Files.copy(jar, plugins.resolve("twin/twin.jar"));
         line = lastLine(dir);
-        assertTrue(line.contains("two storage plugins are called \\\"acme\\\": " + jar), line);
+        assertTrue(line.contains("two storage plugins are named \\\"acme\\\": " + jar), line);
     }
 
     /**

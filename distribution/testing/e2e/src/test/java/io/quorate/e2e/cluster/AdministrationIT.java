@@ -50,7 +50,7 @@ final class AdministrationIT {
         if (List.of("member/snap", "member/state", "proxy").contains(location)) {
             member.launch();
             assertEquals(1, member.awaitExit(), member::diagnostics);
-            assertTrue(member.log().contains("name a separate"), member::diagnostics);
+            assertTrue(member.log().contains("use a separate directory"), member::diagnostics);
             assertFalse(Files.exists(member.dataDir()));
             return;
         }

@@ -66,7 +66,10 @@ final class FuzzCluster implements AutoCloseable {
 
     /** Log messages that show an unhandled exception in a member that keeps running. */
     private static final List<String> FAULTS =
-            List.of("failed unexpectedly", "Exception in thread", "StackOverflowError");
+            List.of(
+                    "failed with an unexpected exception",
+                    "Exception in thread",
+                    "StackOverflowError");
 
     /** A change of the peer URLs of a member. */
     record Update(long id, List<String> peerUrls) {}

@@ -222,7 +222,7 @@ final class InterruptedCommandIT {
                     List<String> install = plugins(directory, "install", jar);
                     boolean reached = reached(run(install, fault, directory));
                     if (Files.notExists(installed)) succeed(install);
-                    assertEquals("acme: as installed\n", succeed(plugins(directory, "verify")));
+                    assertEquals("acme: OK\n", succeed(plugins(directory, "verify")));
                     List<String> remove = plugins(directory, "remove", "acme");
                     reached |= reached(run(remove, fault, directory));
                     if (Files.exists(installed)) {

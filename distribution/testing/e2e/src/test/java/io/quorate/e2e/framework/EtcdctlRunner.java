@@ -8,7 +8,6 @@ import io.quorate.api.proto.MemberListResponse;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.TxnResponse;
-import io.quorate.e2e.InProcessEtcdctl;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

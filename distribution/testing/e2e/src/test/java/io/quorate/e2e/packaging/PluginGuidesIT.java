@@ -56,7 +56,7 @@ class PluginGuidesIT {
                 project.resolve(
                         "storage/target/surefire-reports/TEST-com.example.storage.FullDiskTest.xml");
         assertTrue(
-                Files.readString(report).contains("holds no log"),
+                Files.readString(report).contains("the provider has no Raft log"),
                 "the TCK must report what it skips");
     }
 

@@ -103,7 +103,7 @@ class PluginsIT {
                         members.newDirectory("built").resolve("acme"));
         String checksum = sha256(jar);
         assertRejected(
-                "was expected", plugins(directory, "install", "--sha256=00", jar.toString()));
+                "checksum mismatch", plugins(directory, "install", "--sha256=00", jar.toString()));
         Path text = Files.writeString(jar.resolveSibling("text.jar"), "no jar");
         assertRejected("text.jar", plugins(directory, "install", text.toString()));
         assertEquals(List.of(), installedEntries(directory));
@@ -118,7 +118,7 @@ class PluginsIT {
         assertRejected("remove acme", plugins(directory, "install", jar.toString()));
         String json = plugins(directory, "-w", "json").stdout();
         assertTrue(json.contains("{\"name\":\"acme\",\"kind\":\"storage (state)\""), json);
-        assertEquals("acme: as installed\n", plugins(directory, "verify").stdout());
+        assertEquals("acme: OK\n", plugins(directory, "verify").stdout());
         Files.write(directory.resolve("acme/acme.jar"), new byte[1], StandardOpenOption.APPEND);
         assertRejected("acme.jar has changed", plugins(directory, "verify", "acme"));
         assertEquals("removed acme\n", plugins(directory, "remove", "acme").stdout());
@@ -145,7 +145,8 @@ class PluginsIT {
         StartupErrorIT.runJdkTool(
                 "jar", "--update", "--file", jar, "-C", builtPath, added.getFileName().toString());
         assertRejected(
-                "not its entry added.txt", plugins(directory, "install", "--name=other", jar));
+                "contains the unsigned entry added.txt",
+                plugins(directory, "install", "--name=other", jar));
         assertEquals(List.of("acme"), installedEntries(directory));
     }
 
@@ -173,9 +174,9 @@ class PluginsIT {
         web.start();
         try {
             String url = "http://127.0.0.1:" + web.getAddress().getPort();
-            assertRejected("give --sha256", plugins(directory, "install", url + "/acme.jar"));
+            assertRejected("pass --sha256", plugins(directory, "install", url + "/acme.jar"));
             assertRejected(
-                    "was expected",
+                    "checksum mismatch",
                     plugins(directory, "install", "--sha256=00", url + "/acme.jar"));
             assertEquals(List.of(), installedEntries(directory));
             Exec.Result installed =
@@ -229,13 +230,13 @@ class PluginsIT {
             String mainChecksum = "--sha256=" + sha256(jar);
             String allChecksums = mainChecksum + "," + sha256(helper);
             Path cache = members.newDirectory("cache");
-            assertRejected("give --sha256", install(keys, cache, "--repository=" + http, acme));
+            assertRejected("pass --sha256", install(keys, cache, "--repository=" + http, acme));
             assertRejected(
-                    "helper-1.jar has the SHA-256",
+                    "helper-1.jar has SHA-256",
                     install(keys, cache, "--repository=" + http, mainChecksum, acme));
-            assertRejected("give --sha256", install(keys, cache, "--repository=" + http, acme));
+            assertRejected("pass --sha256", install(keys, cache, "--repository=" + http, acme));
             assertRejected(
-                    "needs --sha256",
+                    "requires --sha256",
                     install(keys, cache, "--repository=" + https + "/moved", acme));
             assertRejected(
                     "redirects to plain HTTP", install(keys, cache, https + "/moved" + file));

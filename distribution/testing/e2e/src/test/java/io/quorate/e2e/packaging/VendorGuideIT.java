@@ -200,7 +200,8 @@ class VendorGuideIT {
         Path bom = SOURCES.resolve("distribution/bom/target/pom.xml");
         install(repository, bom, "quorate-distribution-bom");
         for (String module : INSTALLED) {
-            String artifact = "quorate-" + module.replace('/', '-');
+            // Artifact IDs are quorate-TOP-LEAF; grouping directories are left out.
+            String artifact = "quorate-" + module.replaceAll("/(.*/)?", "-");
             install(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);
             String jar = artifact + "-" + VERSION + ".jar";
             install(repository, SOURCES.resolve(module).resolve("target").resolve(jar), artifact);

@@ -116,7 +116,7 @@ final class TlsIT {
         plain.addFlags(
                 "--name", "e", "--initial-cluster", "a=" + plaintextUrl + ",e=" + plain.peerUrl());
         CompletableFuture<String> mismatchLogged =
-                plain.whenLogged("is answered with TLS; use https");
+                plain.whenLogged("responded with TLS; use https");
         plain.launch();
         plain.await(mismatchLogged);
     }
@@ -135,8 +135,7 @@ final class TlsIT {
         cluster += ",b=" + b.asClusterMember().withTls().peerUrl();
         CompletableFuture<String> serverLogged =
                 a.whenLogged("x509: certificate specifies an incompatible");
-        CompletableFuture<String> clientLogged =
-                b.whenLogged("does not take this member's certificate");
+        CompletableFuture<String> clientLogged = b.whenLogged("rejected this member's certificate");
         for (Member member : List.of(a, b)) {
             member.addFlags("--name", member.name(), "--initial-cluster", cluster).launch();
         }

@@ -1,4 +1,4 @@
-package io.quorate.e2e;
+package io.quorate.e2e.architecture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

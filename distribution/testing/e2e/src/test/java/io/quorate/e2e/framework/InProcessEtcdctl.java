@@ -1,4 +1,4 @@
-package io.quorate.e2e;
+package io.quorate.e2e.framework;
 
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
@@ -6,8 +6,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Exec;
 import io.quorate.etcdctl.Main;
 
 import java.io.ByteArrayInputStream;

@@ -1,0 +1,89 @@
+package io.quorate.e2e.architecture;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Package and naming rules for the main code of every module in the root POM. */
+final class PackageRulesTest {
+    private static final Path REPOSITORY = Path.of(System.getProperty("quorate.base", ""));
+    private static final Pattern MODULE = Pattern.compile("<module>(.+?)</module>");
+    private static final String SOURCES = "src/main/java/io/quorate";
+
+    /** Modules with hand-written main code. */
+    private static List<Path> modules;
+
+    private static JavaClasses mainClasses;
+
+    @BeforeAll
+    static void importClasses() throws IOException {
+        modules =
+                MODULE.matcher(Files.readString(REPOSITORY.resolve("pom.xml")))
+                        .results()
+                        .map(match -> REPOSITORY.resolve(match.group(1)))
+                        .filter(module -> Files.isDirectory(module.resolve(SOURCES)))
+                        .toList();
+        assertFalse(modules.isEmpty(), "no modules found in " + REPOSITORY);
+        List<Path> directories = new ArrayList<>();
+        for (Path module : modules) {
+            Path classes = module.resolve("target/classes/io/quorate");
+            assertTrue(
+                    Files.isDirectory(classes),
+                    module + " is not compiled; add it to the dependencies of the e2e module");
+            directories.add(classes);
+        }
+        mainClasses =
+                new ClassFileImporter()
+                        .withImportOption(file -> !file.contains("/jmh_generated/"))
+                        .importPaths(directories);
+    }
+
+    @Test
+    void packagesHaveNoDependencyCycles() {
+        slices().matching("io.quorate.(**)").should().beFreeOfCycles().check(mainClasses);
+    }
+
+    @Test
+    void exceptionClassNamesEndInException() {
+        classes()
+                .that()
+                .areAssignableTo(Exception.class)
+                .should()
+                .haveSimpleNameEndingWith("Exception")
+                .check(mainClasses);
+    }
+
+    /** Reads the sources, because javac emits no class for an unannotated package declaration. */
+    @Test
+    void everyPackageHasPackageInfo() throws IOException {
+        Set<Path> undocumented = new TreeSet<>();
+        for (Path module : modules) {
+            try (Stream<Path> files = Files.walk(module.resolve(SOURCES))) {
+                files.filter(file -> file.toString().endsWith(".java"))
+                        .map(Path::getParent)
+                        .filter(directory -> !Files.exists(directory.resolve("package-info.java")))
+                        .forEach(directory -> undocumented.add(REPOSITORY.relativize(directory)));
+            }
+        }
+        assertEquals(Set.of(), undocumented, "packages without package-info.java");
+    }
+}
