@@ -164,7 +164,7 @@ public final class ApplyObserver {
                         "change",
                         change.steps().toString(),
                         "error",
-                        rejection.getMessage()));
+                        String.valueOf(rejection.getMessage())));
     }
 
     private void observe(Command command, boolean success, long nanos) {

@@ -471,7 +471,7 @@ public final class Lessor implements EventLoop {
                             "lease-id",
                             "%016x".formatted(outcome.timer.id()),
                             "error",
-                            outcome.thrown.getMessage()));
+                            String.valueOf(outcome.thrown.getMessage())));
             outcome.queue.retry(outcome.timer, nanoTime.getAsLong() + timing.requestTimeoutNanos);
         }
         proposeRevokes();

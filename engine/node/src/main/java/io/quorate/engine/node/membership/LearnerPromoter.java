@@ -145,7 +145,7 @@ public final class LearnerPromoter {
                                         "local-member-id",
                                         Long.toHexString(memberId),
                                         "error",
-                                        e.getMessage()));
+                                        String.valueOf(e.getMessage())));
                         future.completeExceptionally(EtcdError.TIMEOUT.exception());
                     }
                 });

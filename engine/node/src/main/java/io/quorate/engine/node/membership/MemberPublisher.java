@@ -89,7 +89,7 @@ public final class MemberPublisher {
                                         "local-member-id",
                                         Long.toHexString(identity.memberId()),
                                         "error",
-                                        thrown.getMessage()));
+                                        String.valueOf(thrown.getMessage())));
                         retry.schedule();
                     }
                 });

@@ -88,7 +88,11 @@ public final class DiskSpaceMonitor {
                             + component.description
                             + "; serving reads and rejecting writes; free space on the disk of the"
                             + " data directory, then clear the alarm with etcdctl alarm disarm",
-                    LogFields.of("local-member-id", memberHex(), "error", cause.getMessage()));
+                    LogFields.of(
+                            "local-member-id",
+                            memberHex(),
+                            "error",
+                            String.valueOf(cause.getMessage())));
         }
     }
 

@@ -8,6 +8,8 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -46,13 +48,16 @@ public final class InstrumentedStateStore extends ForwardingStateStore {
         }
 
         @Override
-        public byte[] get(Keyspace keyspace, byte[] key) {
+        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
             return view.get(keyspace, key);
         }
 
         @Override
         public Cursor cursor(
-                Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+                Keyspace keyspace,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             return view.cursor(keyspace, from, toExclusive, descending);
         }
 

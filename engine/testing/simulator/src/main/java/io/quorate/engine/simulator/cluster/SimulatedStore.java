@@ -252,12 +252,16 @@ final class SimulatedStore implements StateStore {
         }
 
         @Override
-        public byte[] get(Keyspace space, byte[] key) {
+        public byte @Nullable [] get(Keyspace space, byte[] key) {
             return open().space(space.id()).get(key);
         }
 
         @Override
-        public Cursor cursor(Keyspace space, byte[] from, byte[] toExclusive, boolean descending) {
+        public Cursor cursor(
+                Keyspace space,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             ByteTree.RangeIterator<byte[]> walk =
                     open().space(space.id()).iterator(from, toExclusive, descending);
             return new Cursor() {
