@@ -112,9 +112,11 @@ public final class Client implements AutoCloseable {
      * Replaces the endpoints for subsequent requests. Requests in flight on removed endpoints are
      * allowed to complete.
      *
-     * @throws IllegalArgumentException if an endpoint is malformed
+     * @throws IllegalArgumentException if the list is empty or an endpoint is malformed; the
+     *     current endpoints then stay in use
      */
     public void setEndpoints(List<String> newEndpoints) {
+        if (newEndpoints.isEmpty()) throw new IllegalArgumentException("no endpoints");
         connections.replace(newEndpoints);
         endpoints = List.copyOf(newEndpoints);
     }

@@ -317,6 +317,15 @@ final class ClientTest {
     }
 
     @Test
+    void emptyEndpointListIsRejectedAndCurrentEndpointsStayInUse() throws Exception {
+        var member = cluster.start();
+        Client client = client(member.endpoint());
+        assertThrows(IllegalArgumentException.class, () -> client.setEndpoints(List.of()));
+        client.kv().get("a");
+        assertEquals(1, member.ranges.get());
+    }
+
+    @Test
     void passwordsAreNotPrinted() {
         var config = ClientConfig.of("h:1").withCredentials("root", "secret");
         assertFalse(config.toString().contains("secret"));

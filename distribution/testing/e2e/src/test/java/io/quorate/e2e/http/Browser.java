@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 /** Drives a headless Chromium as a user would. Each action waits until its element is available. */
 final class Browser implements AutoCloseable {
     /** Whether to regenerate the screenshots of {@code docs/operations/console.md}. */
-    static final boolean TAKE_SCREENSHOTS = Boolean.getBoolean("quorate.console.pictures");
+    static final boolean TAKE_SCREENSHOTS = Boolean.getBoolean("quorate.console.screenshots");
 
     private final ChromeDriver driver;
     private final Path downloads;

@@ -21,14 +21,14 @@ import java.util.stream.Collectors;
 /**
  * Runs the commands of {@code docs/extending/plugin-templates.md} on free ports: builds the plugin
  * templates outside the reactor, installs them, and runs a cluster on all three. It runs a subset
- * of each TCK; {@code -Dskeletons.kit='*'} runs every test.
+ * of each TCK; {@code -Dquorate.templates.tck='*'} runs every test.
  */
 @Tag("packaging")
 class PluginGuidesIT {
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final String TCK_TESTS =
             System.getProperty(
-                    "skeletons.kit",
+                    "quorate.templates.tck",
                     "FullDiskTest,FaultTest#*Torn*,InstallTest,DiscoveryTest,TransportTest#both*");
 
     @RegisterExtension final Members members = Members.perTest();

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -226,7 +227,9 @@ final class PeerLink {
         if (LOG.isLoggable(level)) {
             String prefix =
                     established ? "lost the connection to peer " : "cannot connect to peer ";
-            LOG.log(level, prefix + peerIdHex() + " at " + url + ": " + e.getMessage());
+            String reason =
+                    Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
+            LOG.log(level, prefix + peerIdHex() + " at " + url + ": " + reason);
         }
     }
 
